@@ -25,7 +25,7 @@ from .sampling import FULL_EXAMPLES, GATE_EXAMPLES
 
 pytest_plugins = [
     f"tests.plugins.{name}"
-    for name in ("collection", "tiers", "jobs", "skips", "time_limit", "garbage", "compiler_cache")
+    for name in ("collection", "tiers", "jobs", "skips", "time_limit", "garbage", "compiler_cache", "folder_times")
 ]
 
 # Let a failed assertion in a shared helper show its values, as one in a test does.
@@ -189,7 +189,7 @@ def regenerate(request: pytest.FixtureRequest) -> bool:
     return bool(request.config.getoption("--regenerate"))
 
 
-@pytest.fixture(params=["interpreted", "compiled"])
+@pytest.fixture(params=["interpreted", pytest.param("compiled", marks=pytest.mark.slow)])
 def engine(request: pytest.FixtureRequest) -> Engine:
     """Run the test once with each engine."""
     if request.param == "interpreted":

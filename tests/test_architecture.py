@@ -20,7 +20,7 @@ from .imports import (
     syntax_tree,
 )
 
-pytestmark = pytest.mark.pinned
+pytestmark = pytest.mark.slow
 
 LAYERS = (
     ("specs", "model/columns", "model/decoding", "model/drafts", "model/platforms"),

@@ -11,9 +11,12 @@ import sys
 from collections import defaultdict
 from pathlib import Path
 
+import pytest
 from comitia.impl.runtime.processes import free_addresses
 
 from .support import needs
+
+pytestmark = pytest.mark.full
 
 EXAMPLES = Path(__file__).parent.parent / "docs" / "examples"
 HONEST = ("ada", "ben", "cyd")

@@ -27,6 +27,8 @@ from comitia.checker.compiled.toolchain.compilers import FLAGS_VARIABLE
 
 from .guides import ROOT, filled, follow, follow_and_record, record
 
+pytestmark = pytest.mark.slow
+
 SECTIONS = ["start", "learn", "check", "test-code", "run"]
 NO_GUIDES = ["index.md", "install.md", "troubleshoot.md", "upgrade.md"]
 PAGES = [page for section in SECTIONS for page in sorted((ROOT / "docs" / section).glob("*.md"))]
@@ -48,7 +50,15 @@ REFERENCE += ["linearizability", "model-based-testing", "python-systems"]
 """The pages of the reference that this module follows too."""
 
 
-@pytest.mark.pinned("README.md", "docs/start/first-service.md", "docs/start/first-spec.md")
+@pytest.mark.full(
+    but=[
+        "README.md",
+        "docs/start/editors.md",
+        "docs/start/first-service.md",
+        "docs/start/first-spec.md",
+        "docs/test-code/raft-libraries.md",
+    ]
+)
 @pytest.mark.parametrize("page", [page for page in GUIDES if not any(page in one for one in SEQUELS.values())])
 def test_the_commands_print_what_the_guide_shows(page, tmp_path, monkeypatch):
     for module in EXTRAS.get(page, ()):
@@ -60,11 +70,15 @@ def test_the_commands_print_what_the_guide_shows(page, tmp_path, monkeypatch):
     follow_and_record([page, *SEQUELS.get(page, ())], tmp_path)
 
 
+@pytest.mark.full(but=["limits", "tla", "model-based-testing"])
 @pytest.mark.parametrize("name", REFERENCE)
 def test_the_commands_print_what_the_checkers_reference_shows(name, tmp_path):
     follow_and_record([f"docs/reference/{name}.md"], tmp_path)
 
 
+@pytest.mark.full(
+    only=["$ cat a.txt\\none\\ntwo\\n-True", "$ cat a.txt\\n\\u2026\\no\\u2026\\n\\u2026\\ntwo\\n\\u2026\\n-True"]
+)
 @pytest.mark.parametrize(
     ("session", "is_right"),
     [

@@ -17,6 +17,8 @@ from comitia.impl.raft import RaftCore
 
 from .support import needs
 
+pytestmark = pytest.mark.slow
+
 ROOT = Path(__file__).resolve().parents[1]
 MAPS = [ROOT / folder / "README.md" for folder in ("specs", "model", "checker", "impl", "tests")]
 SECTIONS = sorted({page.parent for page in ROOT.glob("docs/*/*.md")})
@@ -133,6 +135,7 @@ def test_each_raft_action_is_reported_by_a_method_of_its_row():
         assert all((f'"{name}"' in source) == (f'"{name}"' in core) for name in names), names
 
 
+@pytest.mark.full
 @needs("sphinx_copybutton")
 def test_the_site_builds_without_a_warning_and_loads_nothing_from_the_network(tmp_path):
     subprocess.run([sys.executable, "-m", "sphinx", "-qW", "-c", "docs", ".", tmp_path], cwd=ROOT, check=True)

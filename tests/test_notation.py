@@ -63,6 +63,7 @@ def normalised(value):
     return type(value), value
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("row", BESIDE_PYTHON, ids=lambda row: leading_code(row[0])[0])
 def test_both_sides_of_a_row_have_the_same_value(row, tmp_path):
     modules = ", ".join(["Integers", "Sequences", *re.findall(r"`EXTENDS (\w+)`", row[0])])
@@ -80,6 +81,7 @@ def test_each_row_in_words_has_a_case():
     assert [row[0] for row in IN_WORDS] == list(MEANINGS)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("row", IN_WORDS, ids=lambda row: row[0])
 def test_a_row_means_what_it_says(row, tmp_path):
     case = MEANINGS[row[0]]

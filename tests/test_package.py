@@ -29,6 +29,7 @@ def test_each_platform_gets_z3_and_linux_on_arm_one_with_a_wheel_for_debian_12(s
     assert ("5.5" in solver.specifier) == ((system, machine) != ("linux", "aarch64"))
 
 
+@pytest.mark.slow
 def test_the_version_and_the_services_need_no_package_metadata():
     program = (
         "from importlib.metadata import Distribution; Distribution.discover = lambda **_: iter(());"
@@ -52,6 +53,7 @@ def test_a_build_drops_the_files_of_an_earlier_one(tmp_path, monkeypatch):
     assert [path.name for path in Path("build").rglob("*.py")] == ["__init__.py"]
 
 
+@pytest.mark.slow
 def test_impl_does_not_import_the_checker():
     program = "import sys, comitia.impl.raft, comitia.impl.runtime; print(*sys.modules)"
     loaded = subprocess.run([sys.executable, "-c", program], capture_output=True, text=True, check=True).stdout.split()

@@ -9,6 +9,8 @@ from pathlib import Path
 import pytest
 from comitia.model.warning_kinds import WarningKind
 
+pytestmark = pytest.mark.slow
+
 ROOT = Path(__file__).parents[1]
 
 

@@ -43,7 +43,7 @@ jobs:
       - uses: actions/setup-python@v6
         with:
           python-version: "3.11"
-      - run: pip install . pytest
+      - run: pip install . pytest pytest-xdist
       # The other tests, and their plugins, need Linux or macOS.
       - run: pytest --noconftest tests/platforms/test_windows.py
 

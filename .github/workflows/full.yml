@@ -27,10 +27,12 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        job: [code, epaxos, hotstuff, multipaxos, paxos, pbft, raft, replacement, service, tendermint, zab]
+        job: [code, engines, services, epaxos, hotstuff, multipaxos, paxos, pbft, raft, replacement, service, tendermint, zab]
         python: ["3.11"]
         include:
           - { job: code, python: "3.15" }
+          - { job: engines, python: "3.15" }
+          - { job: services, python: "3.15" }
     runs-on: ubuntu-latest
     timeout-minutes: 300
     env:

@@ -7,6 +7,8 @@ import pytest
 from .checkers import TIMEOUT, Forecast, Run, Survey, cpu_seconds, run_comitia, timed
 from .corpus import Model
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.mark.parametrize(
     ("reports", "is_hopeless"),

@@ -2,8 +2,12 @@
 
 from collections import Counter
 
+import pytest
+
 from .checkers import TIMEOUT, Run
 from .deep_bugs import CANDIDATES, Row, Time, half_of_candidate, median_of, table_of
+
+pytestmark = pytest.mark.slow
 
 
 def test_each_half_has_public_and_bundled_candidates():

@@ -12,6 +12,8 @@ from comitia.checker.commands.cli import SUBCOMMANDS
 from .interface_jobs import JOBS, Inputs, Job, Step
 from .interfaces import OURS, PEER, RELEASE, Programs, Row, Sample, against_peers, rows_of
 
+pytestmark = pytest.mark.slow
+
 STEP = Step("job", "comitia check", peer="tlc Model")
 SAMPLE = Sample(code=0, seconds=2.0, cpu_seconds=2.0, megabytes=200.0, figures={"distinct": "5"})
 
@@ -28,6 +30,7 @@ def test_every_command_is_timed(tmp_path: Path) -> None:
     assert commands >= SUBCOMMANDS.keys()
 
 
+@pytest.mark.full
 def test_a_job_runs_at_two_sizes() -> None:
     small, large = rows_of(JOBS["validate-table"], scale=0.01, seed=1, rounds=1, programs=_programs())
     assert [row.of(OURS).figures for row in (small, large)] == [{"events": "10"}, {"events": "100"}]

@@ -17,6 +17,8 @@ from .corpus import HALVES, Model
 from .long_checks import candidates, row_of, search, summary
 from .unused_symmetry import SymmetryRow, compare, enlarged, unused_symmetry
 
+pytestmark = pytest.mark.slow
+
 TLC = Run("incomplete", 60, 9000, 1000)
 
 

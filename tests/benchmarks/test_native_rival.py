@@ -11,6 +11,8 @@ from .checkers import Run
 from .corpus import HELD_OUT, TUNING
 from .native_rival import LONG, SHORT, better_run, names_of, row_of, summary
 
+pytestmark = pytest.mark.slow
+
 STOPPED = Run("incomplete", 30, 9000, 1000)
 PASSED = Run("pass", 6, 900, 100)
 

@@ -4,9 +4,12 @@ from __future__ import annotations
 
 import json
 
+import pytest
 from click.testing import CliRunner
 
 from . import services
+
+pytestmark = pytest.mark.full
 
 
 def test_a_short_round(tmp_path):

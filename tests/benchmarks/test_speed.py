@@ -16,6 +16,8 @@ from .checkers import Run, Survey
 from .corpus import HALVES, Model, half_of, models_in
 from .speed import Row, measure, report, selected
 
+pytestmark = pytest.mark.slow
+
 
 def write(folder, files):
     for name, text in files.items():
@@ -73,6 +75,7 @@ def test_the_documented_halves_follow_the_rule(half):
     assert {half_of(name.replace("/", "+")) for name in names} == {half}
 
 
+@pytest.mark.full
 def test_both_checkers_run_on_the_tuning_half_only(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     for name in ("lemmy+BlockingQueue", "lemmy+PageQueue"):

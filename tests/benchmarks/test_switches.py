@@ -6,6 +6,8 @@ from ..checker.interpreted.models import write_model
 from .corpus import Model
 from .switches import effective_switches, row_of
 
+pytestmark = pytest.mark.slow
+
 
 def test_only_a_switch_that_can_have_an_effect_is_measured(tmp_path):
     module = write_model(tmp_path)

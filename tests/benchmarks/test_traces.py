@@ -6,6 +6,8 @@ import pytest
 
 from .traces import RUNS, main
 
+pytestmark = pytest.mark.full
+
 
 def test_the_table_has_a_row_for_each_trace(capsys: pytest.CaptureFixture[str]) -> None:
     main(lengths=(60,))

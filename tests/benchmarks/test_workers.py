@@ -12,6 +12,8 @@ from . import workers
 from .corpus import Model
 from .workers import Times, measure, row
 
+pytestmark = pytest.mark.slow
+
 MODEL = Model("M", Path("M.tla"), Path("M.cfg"))
 
 

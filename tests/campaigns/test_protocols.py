@@ -9,6 +9,8 @@ import pytest
 from ..tools.runner import read_log
 from . import protocols as campaign
 
+pytestmark = pytest.mark.full
+
 
 def test_a_campaign_resumes_and_reports_earlier_failures(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     out = tmp_path / "results.ndjson"

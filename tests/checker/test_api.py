@@ -17,6 +17,8 @@ from comitia.model.structs import names_of
 
 from .interpreted.models import write_model
 
+pytestmark = pytest.mark.slow
+
 DOCUMENT = Path(__file__).parents[2] / "docs/reference/python.md"
 CLOCK = """---- MODULE Clock ----
 EXTENDS Integers
@@ -46,6 +48,7 @@ def clock(tmp_path: Path) -> Path:
     return write_model(tmp_path, CONFIG, CLOCK)
 
 
+@pytest.mark.full
 def test_a_catalog_model_has_its_recorded_counts() -> None:
     model = find_target("paxos/small").model
     result = comitia.check("paxos/small", engine="interpreted")
@@ -147,6 +150,7 @@ def test_bad_input_raises(clock: Path, arguments: dict[str, Any], error: type[Ex
     assert comitia.check(clock)
 
 
+@pytest.mark.full
 @pytest.mark.parametrize(("threads", "engine"), [(1, "interpreted"), (4, "interpreted"), (2, "compiled")])
 def test_each_check_has_its_own_string_order(
     tmp_path: Path, threads: int, engine: str, request: pytest.FixtureRequest

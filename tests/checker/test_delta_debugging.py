@@ -1,8 +1,11 @@
 """Tests the chunks that all shrinkers try to leave out."""
 
+import pytest
 from comitia.checker.delta_debugging import passes
 from hypothesis import given
 from hypothesis import strategies as st
+
+pytestmark = pytest.mark.slow
 
 
 def test_the_passes_halve_their_chunks():

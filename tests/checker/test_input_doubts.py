@@ -5,6 +5,8 @@ import json
 import comitia
 import pytest
 
+pytestmark = pytest.mark.slow
+
 SPEC = r"""---- MODULE Till ----
 EXTENDS Json, Naturals, Sequences, TLC
 VARIABLES sum, l
@@ -19,7 +21,6 @@ Ends == <>(l > Len(Log))
 """
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize("reader", ["ndJsonDeserialize", "JsonDeserialize"])
 @pytest.mark.parametrize(
     ("statement", "last", "doubts"),

@@ -20,7 +20,7 @@ from comitia.model.warning_kinds import Doubt
 from ..support import needs, run
 
 pytest_plugins = ["pytester"]
-pytestmark = pytest.mark.pinned
+pytestmark = pytest.mark.slow
 
 SCHEMA = json.loads(Path(cli.__file__).with_name("report-schema.json").read_text())
 MODULE = r"""---- MODULE M ----

@@ -18,7 +18,7 @@ from ..support import needs
 from .processes.support import STORE
 
 pytest_plugins = ["pytester"]
-pytestmark = pytest.mark.pinned
+pytestmark = pytest.mark.slow
 
 PASS, INCONCLUSIVE, WARNINGS = ("pass", 0), ("inconclusive", 3), ("warnings", 1)
 SPEC = r"""---- MODULE Lock ----

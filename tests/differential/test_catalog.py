@@ -34,14 +34,16 @@ QUICK_STATES = 20_000
 REPEATED_STATES = {"pbft/core-without-backups-check": 439}
 """How many more states a current TLC generates, as it repeats elements of a UNION (see tlc-differences.toml)."""
 
-pytestmark = pytest.mark.usefixtures("tlc_installed")
+pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("tlc_installed")]
 
 
 def marks_of(model: CatalogModel) -> list[pytest.MarkDecorator]:
     return [pytest.mark.long] if (model.generated or 0) > OPTIMISED_STATES else []
 
 
+@pytest.mark.full(but=["paxos/without-count-promises-of-ballot", "service/sessions-signed"])
 @pytest.mark.protocol
+@pytest.mark.entry("model")
 @pytest.mark.parametrize("model", [pytest.param(model, id=model.name, marks=marks_of(model)) for model in catalog()])
 def test_a_model_matches_tlc(
     model: CatalogModel, tlc_states: int, monkeypatch: pytest.MonkeyPatch, tmp_path: Path, request

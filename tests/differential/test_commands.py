@@ -9,6 +9,8 @@ import pytest
 from .commands.bench import Bench
 from .commands.cases import MODES, generate
 
+pytestmark = pytest.mark.full
+
 RECORDED = Path(__file__).parents[1] / "testdata" / "generated_commands.json"
 CASES = [generate(seed) for seed in range(16)]
 

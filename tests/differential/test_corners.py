@@ -18,6 +18,8 @@ from comitia.checker.targets.loading import load_problem
 
 from .corner_cases import CORNERS, COUNT, INVARIANT, PROPERTY, BeyondTlc, Corner
 
+pytestmark = pytest.mark.slow
+
 FOLDER = Path(__file__).parent.parent / "testdata" / "verdicts"
 ROWS = {
     row["config"]: row for row in csv.DictReader((FOLDER / "expected.tsv").read_text().splitlines(), delimiter="\t")
@@ -35,14 +37,12 @@ def checked(engine, module, config=None):
     return summary(result.verdict, result.stats)
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize("name", ROWS)
 def test_recorded_model(engine, name):
     row = ROWS[name]
     assert checked(engine, FOLDER / f"{row['module']}.tla", FOLDER / f"{name}.cfg") == row["result"]
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize("name", CORNERS)
 def test_corner(engine, name, tmp_path):
     assert checked(engine, CORNERS[name].write(tmp_path)) == CORNERS[name].result
@@ -58,7 +58,6 @@ def test_the_recorded_result_matches_tlc(name, tmp_path, monkeypatch):
     assert summary(theirs.verdict, theirs) == ("error" if isinstance(corner.result, BeyondTlc) else corner.result)
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize(
     "value",
     [
@@ -163,7 +162,6 @@ def test_a_quantifier_along_a_trace_does_not_depend_on_the_hash_seed(seed, tmp_p
     )
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize(
     "formula",
     [

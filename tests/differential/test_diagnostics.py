@@ -12,6 +12,8 @@ from ..archive import read_archive
 from .tlc_answers import assert_tlc_answers
 from .tlc_exit_codes import tlc_exit_code
 
+pytestmark = pytest.mark.slow
+
 CASES = sorted((Path(__file__).parent.parent / "testdata" / "diagnostics").rglob("*.txt"))
 
 
@@ -25,6 +27,7 @@ def old_tlc() -> None:
         pytest.skip("the cases hold the codes of TLC 2.15")
 
 
+@pytest.mark.full(but=["hints/slash_for_division", "lexical/backslash_alone"])
 @pytest.mark.parametrize("path", CASES, ids=lambda path: f"{path.parent.name}/{path.stem}")
 def test_the_exit_code(path: Path, request: pytest.FixtureRequest) -> None:
     case = read_archive(path)

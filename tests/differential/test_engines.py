@@ -35,7 +35,7 @@ from .generator.systems import holds, is_behaviour, is_fair, random_formula, ran
 from .generator.unguarded import expressions
 from .support import SPECS, comparable_fields
 
-pytestmark = pytest.mark.usefixtures("compiler")
+pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("compiler")]
 
 SEEDS = range(10)
 EXPRESSION_SEEDS = (0, 1)
@@ -76,12 +76,12 @@ def compare(module: str, workers: int) -> None:
 CHEAP_MODELS = ["pbft/messages-witness-collection", "raft/open-needs-promised-vote"]
 
 
+@pytest.mark.full
 @pytest.mark.parametrize("model", one_for_each_module(MODELS, CHEAP_MODELS))
 def test_a_model_of_the_catalog(model) -> None:
     compare(model.name, workers=1)
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize("module", sorted(SPECS.glob("*.tla")), ids=lambda path: path.stem)
 def test_a_spec(module: Path) -> None:
     if not module.with_suffix(".cfg").exists():
@@ -89,6 +89,7 @@ def test_a_spec(module: Path) -> None:
     compare(str(module), workers=2)
 
 
+@pytest.mark.full(only=["1"])
 @pytest.mark.sampled(4)
 @pytest.mark.parametrize("seed", SEEDS)
 def test_a_random_spec(seed: int, tmp_path: Path) -> None:
@@ -96,7 +97,6 @@ def test_a_random_spec(seed: int, tmp_path: Path) -> None:
     compare(str(spec.write(tmp_path)), workers=1 + seed % 2)
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize(
     "name", ["BagNetwork", "CaseAndIf", "EnabledInInstance", "Laziness", "Symmetric", "raft/single"]
 )
@@ -120,7 +120,6 @@ def counted(result: CheckResult) -> list[tuple[str, str, int, int]]:
     return [(count.span.place, count.span.text, count.true, count.false) for count in evaluated]
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize(
     ("action", "is_wrong"),
     [
@@ -251,7 +250,7 @@ def _unit_without_folding(compilation: Compilation) -> Unit:
     )
 
 
-@pytest.mark.pinned("0-True")
+@pytest.mark.full(but=["0-True"])
 @pytest.mark.sampled(2)
 @pytest.mark.parametrize("all_of_tlc", [False, True])
 @pytest.mark.parametrize("seed", EXPRESSION_SEEDS)
@@ -261,7 +260,7 @@ def test_random_expressions(seed: int, all_of_tlc: bool, tmp_path: Path) -> None
     _require_equal(_checked(batch, expected, tmp_path), batch, expected)
 
 
-@pytest.mark.pinned("0-filter_use")
+@pytest.mark.full(but=["0-filter_use"])
 @pytest.mark.sampled(4)
 @pytest.mark.parametrize("expression", [loop, filter_use])
 @pytest.mark.parametrize("seed", EXPRESSION_SEEDS)
@@ -273,14 +272,12 @@ def test_random_loops_and_filters(seed: int, expression: Callable[[Random], str]
     _require_equal(_checked(batch, expected, tmp_path), batch, expected)
 
 
-@pytest.mark.pinned
 def test_expressions_that_once_differed_from_tlc(tmp_path: Path) -> None:
     batch = list(FOUND)
     expected = _values(batch, tmp_path)
     _require_equal(_checked(batch, expected, tmp_path), batch, expected)
 
 
-@pytest.mark.pinned
 def test_membership_of_values_of_all_shapes(tmp_path: Path) -> None:
     r"""Both engines agree on `a \in {b}` for all pairs of sample values a and b.
 
@@ -303,6 +300,7 @@ def _require_equal(result: CheckResult, batch: list[str], expected: list[str | N
     assert result.stats.distinct == len(batch)
 
 
+@pytest.mark.full
 def test_a_difference_would_be_found(tmp_path: Path) -> None:
     assert _checked(["1 + 1", "{2, 1}"], ["2", "{1, 2}"], tmp_path).verdict is Verdict.PASS
     assert _checked(["1 + 1", "{2, 1}"], ["2", "{2, 1}"], tmp_path).verdict is Verdict.INVARIANT

@@ -34,6 +34,8 @@ from .paths.walk import Walk
 from .runner.outcome import Outcome
 from .runner.worker import fields_of
 
+pytestmark = pytest.mark.slow
+
 PATIENCE = 10
 """The time limit for a model is its recorded TLC time multiplied by this factor, but at least one minute."""
 Answer = tuple[Outcome, str]

@@ -13,11 +13,14 @@ from comitia.checker.targets.catalog import catalog
 from ..bundled_models import one_for_each_module
 from ..campaigns.explanations import audit, audit_seed
 
+pytestmark = pytest.mark.slow
+
 SMALL_BUGS = [model for model in catalog() if model.bug and model.violated and 0 < (model.generated or 0) < 1_000]
 FOUND_BEFORE = (114, 122, 142, 150, 186)
 """Seeds with IF or fairness in a temporal property, which once had no explanation."""
 
 
+@pytest.mark.full(but=["seeds1"])
 @pytest.mark.parametrize("seeds", [range(40), FOUND_BEFORE])
 def test_generated_specs(seeds: range, tmp_path: Path) -> None:
     tally: Counter[str] = Counter()
@@ -32,6 +35,7 @@ CHEAP_MODELS = [
 ]
 
 
+@pytest.mark.full(but=["hotstuff/basic-views-without-newer-than-lock", "service/without-expiry"])
 @pytest.mark.parametrize("model", one_for_each_module(SMALL_BUGS, CHEAP_MODELS))
 def test_seeded_bugs(model) -> None:
     tally: Counter[str] = Counter()

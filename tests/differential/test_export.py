@@ -17,7 +17,7 @@ SPECS = sorted(path for path in (TESTDATA / "specs").glob("*.tla") if path.with_
 CASES = sorted((TESTDATA / "export").glob("*.txt"))
 TLC_SECONDS = 120
 
-pytestmark = pytest.mark.usefixtures("tlc_installed")
+pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("tlc_installed")]
 
 
 def run_exported(target: Target, folder: Path) -> tlc.TlcResult:
@@ -37,6 +37,7 @@ def compare(target: Target, folder: Path) -> None:
     assert {name: getattr(stats, name) for name in known} == known
 
 
+@pytest.mark.full(but=["plain"])
 @pytest.mark.parametrize("path", CASES, ids=lambda path: path.stem)
 def test_models_that_tlc_can_read_only_after_export(path: Path, tmp_path: Path) -> None:
     case = read_archive(path)
@@ -47,11 +48,13 @@ def test_models_that_tlc_can_read_only_after_export(path: Path, tmp_path: Path) 
     compare(Target(module.stem, module, config), tmp_path)
 
 
+@pytest.mark.full(but=["FalseAssumption"])
 @pytest.mark.parametrize("module", SPECS, ids=lambda path: path.stem)
 def test_a_spec_exported(module: Path, tmp_path: Path) -> None:
     compare(find_target(str(module)), tmp_path)
 
 
+@pytest.mark.full
 def test_raft_exported(tmp_path: Path) -> None:
     """TLC, run on the exported Raft model, gives the state counts that are recorded for that model.
 

@@ -36,26 +36,28 @@ DIFFERENT_ON_PURPOSE = {
 }  # fmt: skip
 """The expressions on which Comitia deliberately differs from TLC, each with the reason for the difference."""
 
-pytestmark = pytest.mark.usefixtures("tlc_installed")
+pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("tlc_installed")]
 
 
+@pytest.mark.full
 @pytest.mark.parametrize("seed", range(SEEDS))
 def test_random_expressions(seed: int, tmp_path: Path) -> None:
     compare(list(dict.fromkeys(expressions(seed, BATCH))), tmp_path)
 
 
+@pytest.mark.full
 @pytest.mark.parametrize("seed", range(SEEDS_FOR_ALL_OF_TLC))
 def test_random_expressions_with_all_of_tlc(seed: int, tmp_path: Path) -> None:
     compare(list(dict.fromkeys(expressions(seed, BATCH, all_of_tlc=True))), tmp_path)
 
 
+@pytest.mark.full
 @pytest.mark.parametrize("seed", SEEDS_OF_FILTERS)
 def test_random_filters(seed: int, tmp_path: Path) -> None:
     random = Random(seed)
     compare(list(dict.fromkeys(filter_use(random, quantified=False) for _ in range(BATCH))), tmp_path)
 
 
-@pytest.mark.pinned
 def test_expressions_that_once_differed(tmp_path: Path) -> None:
     refused = [] if tlc.installation().is_old else list(STRINGS_AS_SEQUENCES)
     compare([expression for expression in FOUND if expression not in refused], tmp_path)

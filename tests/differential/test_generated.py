@@ -27,7 +27,7 @@ from .runner.comparison import RELEASE, TLC, WORKAROUNDS, differences, with_work
 from .runner.outcome import INTERNAL, TIMEOUT, Outcome
 from .runner.shrinking import shrink
 
-pytestmark = pytest.mark.usefixtures("compiler")
+pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("compiler")]
 
 ROOT = Path(__file__).parents[2]
 ANSWERS = ROOT / "tests" / "testdata" / "generated.jsonl"
@@ -64,7 +64,6 @@ def record(bench: Bench) -> None:
             file.write(json.dumps([seed, spec.digest, known]) + "\n")
 
 
-@pytest.mark.pinned
 @pytest.mark.usefixtures("shared_runtime")
 def test_a_sample_has_the_results_of_tlc(bench: Bench, regenerate: bool, request: pytest.FixtureRequest) -> None:
     if regenerate:
@@ -80,6 +79,7 @@ def test_a_sample_has_the_results_of_tlc(bench: Bench, regenerate: bool, request
     assert found == []
 
 
+@pytest.mark.full
 @pytest.mark.usefixtures("shared_runtime")
 def test_the_sample_has_the_same_results_with_each_optimisation_off(bench: Bench) -> None:
     found: list[str] = []
@@ -156,6 +156,7 @@ def test_shrinking_keeps_the_failure_and_drops_the_rest() -> None:
     assert len(small.files["Main.tla"]) < len(spec.files["Main.tla"]) / 2
 
 
+@pytest.mark.full
 def test_a_campaign_resumes(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     for count in ("1", "2"):
         campaign.main(["--out", str(tmp_path / "log"), "--count", count, "--runs", "interpreted"])

@@ -17,6 +17,8 @@ from . import tlc_constants
 from .library_expressions import APPLICATIONS, application
 from .support import normalise
 
+pytestmark = pytest.mark.slow
+
 ROUNDS = 3
 TLC_SECONDS = 120
 DIFFERENT_ON_PURPOSE = {("Combinatorics", "choose"): "TLC's override gives 0 where the definition has no value"}
@@ -24,7 +26,7 @@ ANY_CAUSAL_ORDER = "LET log == {} IN <<Len(log), Range(log), IsCausalOrder(log, 
 """The properties shared by all valid orders. A current TLC may have an override that chooses another order."""
 
 
-@pytest.mark.pinned("Combinatorics", "Graphs", "UndirectedGraphs")
+@pytest.mark.full(but=["Combinatorics", "Graphs", "UndirectedGraphs"])
 @pytest.mark.parametrize("module", APPLICATIONS)
 def test_operators(module: str) -> None:
     try:

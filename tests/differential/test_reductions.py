@@ -16,7 +16,7 @@ from ..checker.interpreted.models import behaviour, check, problem
 from ..support import worded
 from .generator.reductions import CONFIG, FAMILIES, HEAD
 
-pytestmark = pytest.mark.usefixtures("compiler")
+pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("compiler")]
 
 ENGINES = [
     pytest.param(InterpretedEngine, id="interpreted"),
@@ -42,7 +42,6 @@ def compare(folder: Path, switch: str, seed: int, engine) -> CheckResult:
     return result
 
 
-@pytest.mark.pinned
 @pytest.mark.sampled(10)
 @pytest.mark.parametrize(
     ("switch", "seed"),
@@ -52,7 +51,6 @@ def test_a_generated_spec(tmp_path: Path, switch: str, seed: int) -> None:
     compare(tmp_path, switch, seed, InterpretedEngine())
 
 
-@pytest.mark.pinned
 @pytest.mark.sampled(15)
 @pytest.mark.parametrize(("switch", "seed"), [(switch, seed) for switch in FAMILIES for seed in range(30)])
 def test_a_generated_spec_compiled(tmp_path: Path, switch: str, seed: int) -> None:
@@ -78,6 +76,7 @@ def test_cycles_that_refinement_cannot_tell_apart(tmp_path: Path, engine) -> Non
     assert engine().check(graphs(tmp_path, 8, 2)).stats.distinct == 46
 
 
+@pytest.mark.full(but=["128"])
 @pytest.mark.parametrize("fingerprint", ["64", "128", "exact"])
 def test_all_graphs_on_seven_nodes_across_a_checkpoint(tmp_path: Path, fingerprint) -> None:
     model = graphs(tmp_path, 7, 7)

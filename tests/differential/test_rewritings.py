@@ -24,6 +24,8 @@ from .generator.specs import generate
 from .rewriting import Check, difference, engine_check
 from .spec_files import SpecFiles, spec_files
 
+pytestmark = pytest.mark.slow
+
 MAX_DISTINCT = 1_300
 """Only bundled models with at most this many distinct states are rewritten."""
 MAX_STEPS = 6
@@ -72,6 +74,7 @@ def checking(seed: int) -> Check:
     return engine_check("compiled" if seed % COMPILED_ONE_IN == 0 else "interpreted")
 
 
+@pytest.mark.full(but=["1"])
 @pytest.mark.sampled(14)
 def test_a_rewritten_model_gives_the_same_result(seed: int, tmp_path: Path, request: pytest.FixtureRequest) -> None:
     random = Random(seed)

@@ -32,7 +32,7 @@ Up == [][x' > x]_x
 """
 GOING_ON_CONFIG = "INIT Init NEXT Next INVARIANTS Low Zero PROPERTY Up"
 
-pytestmark = pytest.mark.usefixtures("tlc_installed")
+pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("tlc_installed")]
 
 
 def tlc_output(folder: Path, module: Path, *options: str) -> str:
@@ -61,6 +61,7 @@ def models() -> list[Path]:
     return [path for path in sorted(SPECS.glob("*.tla")) if path.with_suffix(".cfg").exists()]
 
 
+@pytest.mark.full(but=["ChooseOrder"])
 @pytest.mark.parametrize("module", models(), ids=lambda path: path.stem)
 def test_action_counts_match_tlc(tmp_path: Path, module: Path) -> None:
     found = ours(module, Options(coverage=True))

@@ -14,9 +14,10 @@ from .support import SPECS
 
 TLC_SECONDS = 60
 
-pytestmark = pytest.mark.usefixtures("tlc_installed")
+pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("tlc_installed")]
 
 
+@pytest.mark.full(but=["ActionProperty"])
 @pytest.mark.parametrize("module", sorted(SPECS.glob("*.tla")), ids=lambda path: path.stem)
 def test_a_spec_matches_tlc(module: Path) -> None:
     if not module.with_suffix(".cfg").exists():

@@ -23,7 +23,7 @@ FORMULAS = 6
 TLC_SECONDS = 60
 VIOLATED = (Verdict.INVARIANT, Verdict.ACTION, Verdict.PROPERTY)
 
-pytestmark = pytest.mark.usefixtures("tlc_installed")
+pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("tlc_installed")]
 
 
 def in_tlc(target: Target) -> tlc.TlcResult:
@@ -35,7 +35,6 @@ def state_counts(result: CheckResult | tlc.TlcResult) -> tuple[object, ...]:
     return (found.generated, found.distinct, found.depth)
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize("seed", SEEDS)
 @pytest.mark.sampled(10)
 def test_random_formulas_match_tlc(seed: int, tmp_path: Path) -> None:
@@ -75,6 +74,7 @@ def is_unrolled(formula: Formula) -> bool:
     return head == "forall" or (head == "and" and any(map(is_unrolled, parts)))
 
 
+@pytest.mark.full(but=["Strong"])
 @pytest.mark.parametrize("spec", sorted({spec for spec, _ in HOLDS}))
 def test_tlc_confirms_the_properties_that_hold(spec: str, tmp_path: Path) -> None:
     formulas = [formula for of, formula in HOLDS if of == spec]
@@ -82,6 +82,7 @@ def test_tlc_confirms_the_properties_that_hold(spec: str, tmp_path: Path) -> Non
     assert theirs.verdict is Verdict.PASS, theirs.message
 
 
+@pytest.mark.full(after=1)
 @pytest.mark.parametrize(
     ("spec", "formula"), [next(cases) for _, cases in groupby(sorted(FAILS), key=lambda case: case[0])]
 )

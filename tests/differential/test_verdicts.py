@@ -15,7 +15,7 @@ from comitia.checker.targets.loading import load_problem
 from ..support import worded
 from .support import comparable_fields
 
-pytestmark = pytest.mark.usefixtures("compiler")
+pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("compiler")]
 
 
 class Case(NamedTuple):
@@ -154,6 +154,7 @@ Live == <>(seen = {a, b})
 SYMMETRIES = {"All": 4, "Named": 4, "One": 5, "Swap": 5, "Both": 5, "Mapped": 5}
 
 
+@pytest.mark.full(only=["All-4", "Mapped-5"])
 @pytest.mark.parametrize(("name", "generated"), SYMMETRIES.items())
 def test_a_symmetry(name: str, generated: int, tmp_path: Path) -> None:
     config = f"CONSTANTS a = a b = b INIT Init NEXT Next CHECK_DEADLOCK FALSE SYMMETRY {name}"
@@ -213,7 +214,6 @@ MESSAGES = {
 }
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize(("body", "config", "exit_code", "text"), MESSAGES.values(), ids=list(MESSAGES))
 def test_errors_and_warnings(body: str, config: str, exit_code: int, text: str, tmp_path: Path) -> None:
     result = checked(tmp_path, body, config)
@@ -222,7 +222,6 @@ def test_errors_and_warnings(body: str, config: str, exit_code: int, text: str, 
     assert [text in one for one in told] == ([True] if text else [])
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize("case", CASES.values(), ids=list(CASES))
 def test_a_verdict(case: Case, tmp_path: Path) -> None:
     result = checked(tmp_path, case.body, case.config)

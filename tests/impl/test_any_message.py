@@ -15,6 +15,8 @@ from .hotstuff.support import Cluster as HotStuffCluster
 from .replicas import REPLICAS, Cluster
 from .tendermint.support import Cluster as TendermintCluster
 
+pytestmark = pytest.mark.slow
+
 JUNK = (None, -1, 0, 1, 7, 2**70, True, 0.5, b"", b"x" * 32, b"x" * 2000, "a", "\ud800", (), (None,), [], {}, object())
 
 

@@ -5,6 +5,8 @@ from comitia.impl import replication
 from comitia.impl.raft import Config, RaftCore
 from comitia.impl.zab import ZabCore
 
+pytestmark = pytest.mark.slow
+
 STATE, COMMAND, PART_BYTES = bytes(40_000), bytes(100), 1000
 
 

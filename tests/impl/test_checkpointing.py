@@ -19,6 +19,8 @@ from .hotstuff import support as hotstuff_support
 from .replicas import REPLICAS, keys
 from .tendermint import support as tendermint_support
 
+pytestmark = pytest.mark.slow
+
 POLICY = CheckpointPolicy(interval=4, part_bytes=32, history_bytes=0)
 
 
@@ -94,6 +96,7 @@ def test_a_replica_behind_the_pruning_point_catches_up_and_then_replaces_another
     assert has_caught_up(cluster)
 
 
+@pytest.mark.full(only=["hotstuff-7", "basic-hotstuff-7"])
 @pytest.mark.parametrize("delay", [1, 7])
 def test_a_slow_transfer_finishes_while_the_others_take_more_checkpoints(protocol: str, delay: int) -> None:
     cluster = with_d_behind(protocol, part_bytes=16, history_bytes=10**6)
@@ -179,6 +182,7 @@ def test_an_anchor_must_be_the_certified_block_of_the_checkpoint() -> None:
         assert cluster.give("d", keys("a").sign(replace(real, anchor=wrong, receiver="d"))).refused is Refusal.BAD_PROOF
 
 
+@pytest.mark.full(but=["tendermint"])
 def test_a_faulty_replica_cannot_make_memory_grow(protocol: str) -> None:
     """d signs checkpoints of its own, and keeps requesting one old snapshot."""
     cluster = with_d_behind(protocol, history_bytes=8000)

@@ -90,6 +90,7 @@ def damage(data, random):
     return random.choice((replaced, deleted, inserted))
 
 
+@pytest.mark.full(but=["epaxos-1", "multipaxos-1", "paxos-1"])
 @pytest.mark.parametrize("runs", [1, 10])
 @pytest.mark.parametrize("protocol", PROTOCOLS)
 def test_values_survive_the_round_trip_and_damage_raises_only_decode_error(protocol, runs):
@@ -116,6 +117,7 @@ def test_bytes_that_are_no_value_raise_decode_error(protocol):
             decode(protocol, kind, data)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("protocol", PROTOCOLS)
 def test_stored_bytes_are_read_only_as_their_own_kind_and_protocol(protocol):
     values = record_values(protocol, runs=1)
@@ -130,6 +132,7 @@ def test_stored_bytes_are_read_only_as_their_own_kind_and_protocol(protocol):
                 decode(other_protocol, other_kind, data)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("protocol", PROTOCOLS)
 def test_after_takes_any_number_of_changes(protocol):
     values = record_values(protocol, runs=1)

@@ -58,6 +58,7 @@ def test_a_cluster_of_pbft_is_simulated_under_the_attack_that_is_named(tmp_path:
     assert out.read_text().splitlines() == simulate_pbft(7, "equivocation").trace_lines
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("protocol", REGISTERED)
 def test_every_registered_protocol_is_simulated_as_a_service(protocol: str, tmp_path: Path) -> None:
     out = tmp_path / "run.ndjson"
@@ -73,6 +74,7 @@ def test_a_scenario_that_the_protocol_does_not_have_is_told() -> None:
     assert "'equivocation' is not one of default, calm" in result.output
 
 
+@pytest.mark.slow
 def test_a_campaign_tells_what_it_did_and_keeps_the_traces(tmp_path: Path) -> None:
     result = CliRunner().invoke(commands.attack, ["--count", "3", "--seed", "10", "--out", str(tmp_path / "traces")])
     assert result.exit_code == 0, result.output
@@ -80,6 +82,7 @@ def test_a_campaign_tells_what_it_did_and_keeps_the_traces(tmp_path: Path) -> No
     assert len(list((tmp_path / "traces").iterdir())) == 3
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("protocol", ["tendermint", "hotstuff", "basic-hotstuff"])
 def test_other_protocols_are_attacked_too(protocol: str) -> None:
     result = CliRunner().invoke(commands.attack, [protocol, "--count", "3"])
@@ -105,6 +108,7 @@ def test_a_campaign_that_finds_something_says_so(monkeypatch: pytest.MonkeyPatch
     assert "2 runs, 2 violations" in result.output
 
 
+@pytest.mark.full
 def test_what_a_decision_costs(tmp_path: Path) -> None:
     result = CliRunner().invoke(commands.measure, ["--faults", "1", "--plot", str(tmp_path / "cost.svg")])
     assert result.exit_code == 0, result.output

@@ -15,6 +15,8 @@ from comitia.impl.runtime.processes import free_addresses
 
 from ..guides import follow_and_record
 
+pytestmark = pytest.mark.slow
+
 DOCS = Path(__file__).parents[2] / "docs"
 
 
@@ -43,6 +45,7 @@ def cluster(folder, driver, names):
         keep("")
 
 
+@pytest.mark.full
 def test_the_raft_driver_survives_kills_and_catches_up_from_a_snapshot(tmp_path):
     source = (DOCS / "examples/raft_driver.py").read_text()
     assert "SNAPSHOT_ENTRIES = 100\n" in source
@@ -65,6 +68,7 @@ def test_the_raft_driver_survives_kills_and_catches_up_from_a_snapshot(tmp_path)
     assert comitia.validate(tmp_path / "run.ndjson", spec="raft")
 
 
+@pytest.mark.full
 def test_the_pbft_driver_survives_the_loss_of_its_primary_and_a_kill_of_all_replicas(tmp_path):
     with cluster(tmp_path, DOCS / "examples/pbft_driver.py", [*"abcd", "client"]) as (call, keep):
         call("keys")
@@ -90,5 +94,6 @@ def test_the_drivers_and_their_pages_import_only_public_names(path):
         assert {one.name for one in found.names} <= set(getattr(module, "__all__", dir(module)))
 
 
+@pytest.mark.full
 def test_the_examples_of_the_reference_print_what_it_shows(tmp_path):
     follow_and_record(["docs/reference/cores.md"], tmp_path)

@@ -4,11 +4,14 @@ from __future__ import annotations
 
 import itertools
 
+import pytest
 from comitia.impl.linearizability import Operation, is_linearizable
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from ..sampling import sample_size
+
+pytestmark = pytest.mark.slow
 
 
 def register(state, operation):

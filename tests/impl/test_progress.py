@@ -18,6 +18,8 @@ from comitia.impl.simulator.resources import check_memory
 
 from .timed_cluster import CONFIGS, TimedCluster, snapshot_bytes
 
+pytestmark = pytest.mark.slow
+
 MIB = 2**20
 FAULTS: dict[str, Callable[[Any, str, str], bool]] = {
     "deaf": lambda message, victim, other: message.dest == victim,
@@ -28,6 +30,7 @@ FAULTS: dict[str, Callable[[Any, str, str], bool]] = {
 """For each lasting fault, a test for the messages that it loses."""
 
 
+@pytest.mark.full(only=["raft", "epaxos"])
 @pytest.mark.parametrize("protocol", CONFIGS)
 def test_commands_are_applied_while_every_client_keeps_sending(protocol: str) -> None:
     cluster = TimedCluster(protocol, seed=1, delay=2)
@@ -40,6 +43,17 @@ def test_commands_are_applied_while_every_client_keeps_sending(protocol: str) ->
         assert f"{name}200".encode() in cluster.machines[name]
 
 
+@pytest.mark.full(
+    but=[
+        "multipaxos-False-one-way link",
+        "multipaxos-True-deaf",
+        "multipaxos-True-one-way link",
+        "zab-False-deaf",
+        "zab-False-cut link",
+        "zab-True-deaf",
+        "zab-True-cut link",
+    ]
+)
 @pytest.mark.parametrize("fault", FAULTS)
 @pytest.mark.parametrize("hits_leader", [False, True])
 @pytest.mark.parametrize("protocol", CONFIGS)
@@ -60,6 +74,7 @@ def test_a_connected_majority_works_despite_a_lasting_fault(protocol: str, hits_
     assert served and set(served) >= set(leaders) - {victim}
 
 
+@pytest.mark.full(only=["epaxos-0-1100"])
 @pytest.mark.parametrize(("per_tick", "burst"), [(1, 0), (0, 1100)])
 @pytest.mark.parametrize("protocol", CONFIGS)
 def test_the_commands_of_a_deaf_server_delay_the_others_only_once(protocol: str, per_tick: int, burst: int) -> None:
@@ -99,6 +114,7 @@ def propose_and_compact(cluster: TimedCluster, leader: str, straggler: str, pref
         cluster.compact(name, size)
 
 
+@pytest.mark.full(but=["zab-0", "zab-10", "zab-30", "paxos-0", "paxos-10", "epaxos-0", "epaxos-10"])
 @pytest.mark.parametrize("ticks_per_mib", [0, 10, 30])
 @pytest.mark.parametrize("protocol", CONFIGS)
 def test_a_snapshot_arrives_under_reads_without_many_copies(protocol: str, ticks_per_mib: int) -> None:
@@ -114,6 +130,7 @@ def test_a_snapshot_arrives_under_reads_without_many_copies(protocol: str, ticks
     assert cluster.snapshot_bytes_sent <= copies * 6 * MIB
 
 
+@pytest.mark.full(but=["paxos", "epaxos"])
 @pytest.mark.parametrize("protocol", CONFIGS)
 def test_a_straggler_catches_up_while_the_others_keep_compacting(protocol: str) -> None:
     cluster, leader, straggler = cluster_with_straggler(protocol, 4 * MIB)
@@ -144,6 +161,7 @@ def test_a_lost_final_acknowledgement_does_not_restart_a_transfer(protocol: str)
     assert cluster.snapshot_bytes_sent <= 7 * MIB
 
 
+@pytest.mark.full(only=["multipaxos", "epaxos"])
 @pytest.mark.parametrize("protocol", CONFIGS)
 def test_a_server_that_never_receives_its_snapshot_is_sent_few_copies(protocol: str) -> None:
     cluster, leader, straggler = cluster_with_straggler(protocol, 4 * MIB)
@@ -184,6 +202,7 @@ def test_a_server_that_cannot_fetch_what_it_missed_keeps_a_bounded_log(protocol:
     assert check_memory(leader, cluster.cores[leader], 20) is not None, "it has not compacted its log"
 
 
+@pytest.mark.full
 @pytest.mark.parametrize("protocol", ["multipaxos", "epaxos"])
 def test_large_commands_on_a_slow_link_need_the_backoff(protocol: str, monkeypatch: pytest.MonkeyPatch) -> None:
     burst = 120 if protocol == "multipaxos" else 60

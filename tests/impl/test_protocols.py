@@ -10,6 +10,7 @@ from comitia.impl.replication import Proposal, Read, Receipt, Tick
 from .clusters import with_timeouts
 
 
+@pytest.mark.slow
 def test_each_registered_protocol_describes_itself() -> None:
     for name in REGISTERED:
         assert find_protocol(name).name == name
@@ -53,6 +54,7 @@ def test_epaxos_answers_steady_reads_when_a_round_trip_exceeds_the_timeout() -> 
     assert sorted(cluster.reads)[:130] == list(range(130))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", REGISTERED)
 def test_duplicates_do_not_multiply_the_traffic_of_a_catch_up(name) -> None:
     settings = {"window": 4} if name == "epaxos" else {"max_message_bytes": 10}

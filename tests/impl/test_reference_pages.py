@@ -10,6 +10,8 @@ from comitia.impl.simulator import violations
 
 from ..guides import ROOT, follow_and_record
 
+pytestmark = pytest.mark.slow
+
 UNITS = {"": 1, "MiB": 2**20, "GiB": 2**30}
 
 
@@ -56,6 +58,7 @@ def test_each_guarantee_that_a_simulation_can_report_is_explained():
     assert set(re.findall(r"`(.+?)`", first_cells)) == reported
 
 
+@pytest.mark.full
 @pytest.mark.parametrize("page", ["classes.md", "cluster.md", "services.md", "simulator.md"])
 def test_the_examples_print_what_the_page_shows(page, tmp_path):
     follow_and_record([f"docs/reference/{page}"], tmp_path)

@@ -22,7 +22,10 @@ from comitia.impl.runtime import connect
 from .runtime.tally import Tally
 from .service_commands import COMMAND, client, read_until, start, stop
 
+pytestmark = pytest.mark.slow
 
+
+@pytest.mark.full
 def test_a_cluster_on_this_machine(tmp_path):
     folder = tmp_path / "cluster"
     process = start("cluster", "raft", "--folder", folder)
@@ -61,6 +64,7 @@ def test_a_cluster_on_this_machine(tmp_path):
     assert code == 3 and "Error: no leader has answered (" in text and "Connection refused" in text
 
 
+@pytest.mark.full
 def test_a_cluster_without_a_leader(tmp_path):
     folder, trace = tmp_path / "cluster", tmp_path / "run.ndjson"
     process = start("cluster", "paxos", "--folder", folder, "--trace", trace)
@@ -89,6 +93,7 @@ class Tokens:
 """
 
 
+@pytest.mark.full
 def test_a_cluster_says_that_its_members_disagree_and_why_they_end(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     folder = tmp_path / "data"
@@ -114,6 +119,7 @@ def test_a_cluster_says_that_its_members_disagree_and_why_they_end(tmp_path, mon
     assert "n1 has ended: " in output and output.count("removed: renew") == 2
 
 
+@pytest.mark.full
 def test_a_member_by_itself(tmp_path):
     with socket.create_server(("127.0.0.1", 0)) as free:
         metrics = f"127.0.0.1:{free.getsockname()[1]}"
@@ -199,6 +205,7 @@ def test_a_timeout_that_is_not_a_number_is_refused(line):
     assert result.exit_code == 2 and "nan is not a number" in result.output
 
 
+@pytest.mark.full
 def test_a_cluster_runs_a_class_from_the_current_folder_beside_the_store(tmp_path, monkeypatch):
     monkeypatch.chdir(Path(__file__).with_name("runtime"))
     for total in (5, 10):

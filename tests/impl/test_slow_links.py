@@ -22,6 +22,7 @@ REPLICAS = ("a", "b", "c", "d")
 SECRETS = {name: name.encode() * 8 for name in (*REPLICAS, "client")}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("protocol", PROTOCOLS)
 def test_a_command_that_needs_three_timeouts_is_served_only_or_sooner_if_progress_is_reported(protocol):
     simulator = SIMULATORS[protocol]

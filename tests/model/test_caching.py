@@ -43,6 +43,7 @@ def test_parser_tables_are_cached(monkeypatch: pytest.MonkeyPatch, tmp_path: Pat
     assert entry.stat().st_mtime_ns == written
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("corrupt", [b"", b"nonsense\n", None])
 def test_corrupt_parser_tables_are_regenerated(
     monkeypatch: pytest.MonkeyPatch, tmp_path: Path, corrupt: bytes | None

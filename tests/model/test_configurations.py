@@ -77,6 +77,7 @@ def check(folder: Path, engine: str, config: str, module: str = REACHED) -> Chec
     return run_check(find_target(write(folder, module, config)), Request(engine))
 
 
+@pytest.mark.slow
 def test_operators_defined_by_a_table(tmp_path: Path, engine: str) -> None:
     result = check(tmp_path, engine, OPERATORS_CONFIG, OPERATORS)
     assert (result.verdict, result.warnings) == (Verdict.PASS, ())
@@ -100,6 +101,7 @@ def test_possible_predicates(
     assert (result.verdict, result.violated, result.stats.generated) == (verdict, violated, generated)
 
 
+@pytest.mark.slow
 def test_possible_in_both_engines(tmp_path: Path, engine: str) -> None:
     target = find_target(write(tmp_path, REACHED, "SPECIFICATION Spec _POSSIBLE Wraps AtThree Jumps"))
     result = run_check(target, Request(engine))
@@ -129,6 +131,7 @@ Counted == /\\ _Counts = Expected /\\ TLCGet("s:_possible") = Expected /\\ _Chec
 """
 
 
+@pytest.mark.slow
 def test_the_counts_of_possible_are_a_named_register(tmp_path: Path, engine: str) -> None:
     result = check(tmp_path, engine, "INIT Init NEXT Next _POSSIBLE Even Wraps POSTCONDITION Counted", COUNTED)
     assert (result.verdict, result.possible) == (Verdict.PASS, (("Even", True), ("Wraps", True)))

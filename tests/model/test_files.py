@@ -105,7 +105,6 @@ def test_the_original_line_endings_are_kept() -> None:
     assert decode(b"a\r\nb", "M.tla").saved == "a\r\nb"
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize(
     ("parse", "text"),
     [
@@ -139,7 +138,6 @@ def test_a_formula_after_symmetry_gets_the_hint_to_define_it() -> None:
         read_config(decode(b"SYMMETRY Permutations(S)", "M.cfg"))
 
 
-@pytest.mark.pinned
 def test_an_edit_keeps_every_other_byte(tmp_path: Path) -> None:
     data = codecs.BOM_UTF8 + b"caf\xe9\r\nold\r\n\xc3\xa9\n\x81\rend"
     path = tmp_path / "M.tla"
@@ -150,6 +148,7 @@ def test_an_edit_keeps_every_other_byte(tmp_path: Path) -> None:
     assert path.read_bytes() == data.replace(b"old", b"a\r\nb")
 
 
+@pytest.mark.slow
 def test_a_huge_file_is_refused(tmp_path: Path) -> None:
     path = tmp_path / "trace.json"
     with path.open("wb") as file:

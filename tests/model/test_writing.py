@@ -27,7 +27,6 @@ def test_a_regular_file_is_replaced_atomically(tmp_path: Path) -> None:
     assert list(tmp_path.iterdir()) == [file]
 
 
-@pytest.mark.pinned
 def test_no_output_replaces_a_source(tmp_path: Path) -> None:
     file = tmp_path / "Mine.tla"
     file.write_text("own")

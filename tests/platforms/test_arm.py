@@ -8,6 +8,8 @@ from comitia.checker.compiled.toolchain.compilers import FLAGS_VARIABLE
 from comitia.checker.targets.catalog import find_target
 from comitia.model.caching import CACHE_VARIABLE
 
+pytestmark = pytest.mark.full
+
 COMPILER = """#!/bin/bash
 # Compile for Arm. In place of a linked program, write a script that runs it under qemu and notes that.
 output=${!#}

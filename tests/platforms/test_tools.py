@@ -14,6 +14,8 @@ from comitia.checker.compiled.toolchain import cache_keys, compilers
 from ..imports import ROOT
 from ..support import run
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.fixture(autouse=True)
 def folder(tmp_path, monkeypatch):
@@ -112,6 +114,12 @@ main()
 """Hides names that Windows lacks. This is the gate's stand-in for test_windows.py."""
 
 
+@pytest.mark.full(
+    but=[
+        "check paxos/witness-choice-12-NothingChosen is violated",
+        'check raft --stop-after 0.1 --json --3-"incomplete"',
+    ]
+)
 @pytest.mark.parametrize(
     ("line", "code", "text"),
     [
@@ -140,6 +148,7 @@ def test_another_name_of_the_default_compiler_shares_its_runtime(monkeypatch, ve
     assert (cache_keys.specification_key(compilers.find_compiler()) == key) == is_shared
 
 
+@pytest.mark.full(but=["True"])
 @pytest.mark.parametrize("has_objects", [False, True])
 def test_only_a_wheel_with_object_files_has_a_platform(has_objects):
     prebuild = "import sys; open(sys.argv[1] + '/comitia/unit.runtime.o', 'w').close()" if has_objects else ""

@@ -15,7 +15,7 @@ import pytest
 
 IS_NATIVE = sys.platform == "win32"
 WINDOWS_PYTHON = sys.executable if IS_NATIVE else os.environ.get("COMITIA_WINDOWS_PYTHON")
-pytestmark = pytest.mark.skipif(not WINDOWS_PYTHON, reason="see .ci/wine")
+pytestmark = [pytest.mark.slow, pytest.mark.skipif(not WINDOWS_PYTHON, reason="see .ci/wine")]
 
 COUNTER = """---- MODULE Counter ----
 EXTENDS Naturals
@@ -70,6 +70,7 @@ def test_the_wheel_is_pure():
     assert "Tag: py3-none-any" in python("-c", program).stdout
 
 
+@pytest.mark.full
 def test_a_new_project_has_its_recorded_counts():
     comitia("new mine")
     assert report("check mine")["distinct"] == report(r"check 'mine\small'")["distinct"] == 38
@@ -81,11 +82,13 @@ def test_a_new_project_has_its_recorded_counts():
     assert "5 passed" in python("-c", program).stdout
 
 
+@pytest.mark.full
 def test_symmetry_liveness_and_a_violation_have_their_recorded_counts():
     line = "test paxos/small paxos/live raft/lesson-forget-vote --only 'model *' --strict"
     assert "3 passed" in comitia(line).stdout
 
 
+@pytest.mark.full
 def test_a_simulated_run_conforms_and_equals_that_of_the_host():
     comitia("simulate raft --seed 7 --out raft.ndjson")
     comitia("simulate raft --seed 7 --out host.ndjson", program=sys.executable)
@@ -95,12 +98,14 @@ def test_a_simulated_run_conforms_and_equals_that_of_the_host():
     assert result["exercised"] == report("validate host.ndjson --spec raft", program=sys.executable)["exercised"]
 
 
+@pytest.mark.full
 def test_the_cluster_of_the_readme_runs():
     readme = (Path(__file__).parents[2] / "README.md").read_text(encoding="utf-8")
     program = readme.split("```python\n")[1].split("```")[0] + "print(cluster.leader)"
     assert python("-c", program).stdout == python("-c", program, program=sys.executable).stdout
 
 
+@pytest.mark.full
 def test_a_search_stops_in_time_and_resumes():
     stopped = report("check specs/Counter.tla --stop-after 20 --checkpoint saved", code=3)
     limit = stopped["distinct"] + 10
@@ -108,6 +113,7 @@ def test_a_search_stops_in_time_and_resumes():
     assert report(f"check specs/Counter.tla --resume saved --max-states {limit}", code=3)["distinct"] >= limit
 
 
+@pytest.mark.full
 def test_a_checkpoint_folder_is_locked():
     program = """if True:
         import subprocess, sys
@@ -118,6 +124,7 @@ def test_a_checkpoint_folder_is_locked():
     assert "another search is using" in python("-c", program, code=255).stderr
 
 
+@pytest.mark.full
 def test_adoption_stops_a_slow_model_and_writes_portable_paths():
     comitia("new --adopt . --stop-after 1")
     suite = Path("models.toml").read_text(encoding="utf-8")
@@ -125,26 +132,31 @@ def test_adoption_stops_a_slow_model_and_writes_portable_paths():
     assert "no result within 1 s" in suite
 
 
+@pytest.mark.full
 def test_a_report_replaces_an_earlier_one_without_a_copy():
     for limit in (1, 2):
         comitia(f"check specs/Counter.tla --invariant 'x < {limit}' --html bug.html", code=12)
     assert not list(Path().glob(".*.bak"))
 
 
+@pytest.mark.full
 def test_only_lists_of_files_are_patterns():
     assert report("eval ~FALSE")["value"] is True
     assert comitia("parse specs/*.tla --json NUL").stdout == "specs\\Counter.tla: module Counter is well formed\n"
 
 
+@pytest.mark.full
 def test_deep_recursion_and_unicode():
     assert report("""eval --spec specs/Counter.tla '<<Sum(3000), "模">>'""")["value"] == [4501500, "模"]
 
 
+@pytest.mark.full
 def test_a_proof():
     line = r"prove inductive specs/Counter.tla --constant N=3 --invariant 'x \in 0..2'"
     assert report(line)["verdict"] == "proved"
 
 
+@pytest.mark.full
 @pytest.mark.parametrize(
     ("line", "code"),
     [
@@ -162,6 +174,7 @@ def test_other_features_name_wsl(line, code):
     assert "needs Linux or macOS; on Windows, use WSL" in comitia(line, code=code).stderr
 
 
+@pytest.mark.full
 def test_every_command_and_export_can_be_imported():
     assert "Run a service" in comitia("--help").stdout
     python("-c", "from comitia import *")

@@ -1,25 +1,34 @@
 """Computes the key of a test: a hash of everything on which its result depends.
 
-A test of the job `code` depends on the whole project. A test of a protocol's job depends on all files except those that
-`is_input` rules out, so a new file or folder counts by default.
+A test of a job for the code depends on the whole project. A test of a protocol's job depends on all files except those
+that `is_input` rules out, so a new file or folder counts by default. If it has the marker `entry`, it depends only on
+the catalog entries among its parameters, and on the code that judges them.
 """
 
+import ast
 import hashlib
 import os
 import platform
 import sys
-from functools import cache, cached_property
+from functools import cache
 from importlib.metadata import distributions
 from pathlib import Path
 
 from comitia.checker.compiled.toolchain.compilers import CompilerMissing, find_compiler
-from comitia.checker.targets.catalog import bundled_protocols, catalog, proofs
+from comitia.checker.targets.catalog import CatalogModel, CatalogProof, bundled_protocols, catalog, proofs
 from comitia.model.caching import CACHE_VARIABLE
 
+from ..catalog_inputs import RECORD, files_of, settings_of
+from ..imports import ROOT, import_statements
 from ..tools.runner import project_files
-from .times import TABLE
 
 CODE = "code"
+FOLDERS_OF_JOBS = {
+    "engines": ("tests/checker/compiled/", "tests/checker/codegen/", "tests/differential/"),
+    "services": ("tests/impl/", "tests/protocols/", "tests/checker/processes/", "tests/checker/hosts/"),
+}
+CODE_JOBS = (CODE, *FOLDERS_OF_JOBS)
+"""The jobs for the code. The first has the folders that no other one has."""
 SETTINGS = (
     "all_cases",
     "corpus",
@@ -39,6 +48,12 @@ TEMPORARY_PATHS = (CACHE_VARIABLE, "COMITIA_WINDOWS_PYTHON")
 """These variables differ in each run."""
 SERVICES = ("impl/runtime", "tests/impl/runtime", "checker/processes", "tests/checker/processes")
 """No test of a protocol's job imports these folders, as `test_inputs.py` checks."""
+_JUDGING_NO_ENTRY = "cluster conformance editor fault_tests histories hosts interactive page processes scenarios verify"
+NOT_JUDGING = {
+    "model": (*_JUDGING_NO_ENTRY.split(), "mutation", "suite", "symbolic"),
+    "proof": (*_JUDGING_NO_ENTRY.split(), "mutation", "suite"),
+}
+"""The folders of `checker/` that a check or a proof does not import, as `test_inputs.py` checks."""
 
 
 def digest_of(*parts):
@@ -81,30 +96,57 @@ def unrelated_folders(protocol):
 
 def is_input(name, job):
     """Test whether a file, given by its relative path, can affect a job's tests other than those that it holds."""
-    if job == CODE:
+    if job in CODE_JOBS:
         return True
     is_page = name.endswith(".md") and not name.startswith(("specs/", "tests/testdata/"))
     is_test_module = name.startswith("tests/") and Path(name).match("test_*.py")  # nothing imports one
-    # The times decide to which job a case belongs, but not its result.
-    return not (is_page or is_test_module or name == TABLE or name.startswith(unrelated_folders(job)))
+    return not (is_page or is_test_module or ROOT / name == RECORD or name.startswith(unrelated_folders(job)))
+
+
+def is_judging(name, kind):
+    """Test whether a file belongs to the code that judges a bundled "model" or "proof"."""
+    unused = tuple(f"checker/{folder}/" for folder in NOT_JUDGING[kind])
+    is_code = name.startswith(("model/", "checker/", "specs/__init__")) and not name.startswith(unused)
+    return is_code and not name.endswith(".md")
+
+
+@cache
+def imported_helpers(path):
+    """Return the files of `tests/` that a test module loads: itself, its conftest.py files, and all their imports."""
+    found = set()
+    pending = {path, *(file for folder in path.parents if (file := folder / "conftest.py").exists())}
+    while pending:
+        found |= pending
+        pending = {file for importer in pending for file in _relative_imports(importer)} - found
+    return sorted(found)
+
+
+def _relative_imports(path):
+    for node in import_statements(path):
+        if isinstance(node, ast.ImportFrom) and node.level:
+            base = path.parents[node.level - 1].joinpath(*(node.module or "").split("."))
+            modules = (base, base / "__init__", *(base / alias.name for alias in node.names))
+            yield from (file for module in modules if (file := module.with_suffix(".py")).exists())
 
 
 class Inputs:
     """The state of the project at the start of a run."""
 
     def __init__(self, config):
-        self._config = config
         root = config.rootpath
         self._files = {path.relative_to(root).as_posix(): file_digest(path) for path in project_files(root)}
-        self._settings = describe_settings(config)
-        self.key_of = cache(self._compute_key)
+        self._surroundings = digest_of(describe_settings(config), describe_tools())
+        self._digest_of_file = cache(file_digest)
+        self._digest_where = cache(self._digest_of_selection)
 
-    @cached_property
-    def _tools(self):
-        return describe_tools()
+    def _digest_of_selection(self, counts, argument):
+        return digest_of([(name, digest) for name, digest in self._files.items() if counts(name, argument)])
 
-    def _compute_key(self, job, test_file):
-        files = [(name, digest) for name, digest in self._files.items() if is_input(name, job)]
-        # The gate installs more packages between its two runs, which share a log.
-        is_gate = job == CODE and not self._config.getoption("--all-cases")
-        return digest_of(files, file_digest(test_file), self._settings, None if is_gate else self._tools)
+    def key_of(self, job, case):
+        if marker := case.get_closest_marker("entry"):
+            entries = [one for one in case.callspec.params.values() if isinstance(one, CatalogModel | CatalogProof)]
+            files = [*imported_helpers(case.path), *(path for entry in entries for path in files_of(entry))]
+            shared = self._digest_where(is_judging, *marker.args), list(map(settings_of, entries))
+        else:
+            files, shared = [case.path], self._digest_where(is_input, job)
+        return digest_of(shared, list(map(self._digest_of_file, files)), self._surroundings)

@@ -1,7 +1,7 @@
 """Divides the tests into jobs, reports their times, and leaves out the tests that have passed with the same inputs.
 
 A case of the full tier with the marker `protocol` belongs to the job of a folder of specs/. The marker's argument names
-that folder, or else the first word of the case's id does. All other cases form the job `code`.
+that folder, or else the first word of the case's id does. The other cases form the jobs for the code.
 """
 
 import json
@@ -12,7 +12,7 @@ from pathlib import Path
 import pytest
 from comitia.checker.targets.catalog import bundled_protocols
 
-from .inputs import CODE, Inputs
+from .inputs import CODE, CODE_JOBS, FOLDERS_OF_JOBS, Inputs
 from .tiers import TIER, case_id, deselect
 
 PROTOCOLS = "protocols"
@@ -20,7 +20,7 @@ PROTOCOLS = "protocols"
 
 
 def pytest_addoption(parser):
-    jobs = (CODE, PROTOCOLS, *bundled_protocols())
+    jobs = (*CODE_JOBS, PROTOCOLS, *bundled_protocols())
     parser.addoption("--job", choices=jobs, help="run only the tests of this job")
     parser.addoption(
         "--out",
@@ -36,14 +36,15 @@ def pytest_configure(config):
 
 def job_of(item):
     marker = item.get_closest_marker("protocol")
-    if marker is None or item.stash.get(TIER, None) != "full":
-        return CODE
-    name = marker.args[0] if marker.args else re.split(r"\W", case_id(item))[0]
-    return name if name in bundled_protocols() else CODE
+    if marker is not None and item.stash.get(TIER, None) == "full":
+        name = marker.args[0] if marker.args else re.split(r"\W", case_id(item))[0]
+        if name in bundled_protocols():
+            return name
+    return next((job for job, folders in FOLDERS_OF_JOBS.items() if item.nodeid.startswith(folders)), CODE)
 
 
 def is_selected(job, selection):
-    return selection in (None, job) or (selection == PROTOCOLS and job != CODE)
+    return selection in (None, job) or (selection == PROTOCOLS and job not in CODE_JOBS)
 
 
 def open_log(path):
@@ -91,10 +92,8 @@ class Progress:
         omitted = set()
         for item in items:
             job = job_of(item)
-            key = self._inputs and self._inputs.key_of(job, item.path)
-            # With `--all-cases`, a case of the gate may try more inputs. That time must not decide its tier.
-            is_enlarged = config.getoption("--all-cases") and item.stash.get(TIER, None) != "full"
-            item.user_properties += [("job", job), ("key", key), ("is_enlarged", is_enlarged)]
+            key = self._inputs and self._inputs.key_of(job, item)
+            item.user_properties += [("job", job), ("key", key)]
             if not is_selected(job, config.getoption("--job")):
                 omitted.add(item)
             elif key and self._passed_keys.get(item.nodeid) == key:
@@ -124,7 +123,6 @@ class Progress:
             has_passed = all(phase.passed for phase in phases) and any(phase.when == "call" for phase in phases)
             key = properties["key"] if has_passed else None
             record = {"test": report.nodeid, "job": job, "seconds": round(seconds, 2), "key": key}
-            record["is_enlarged"] = properties["is_enlarged"]
             with self._log.open("a", encoding="utf-8") as file:
                 file.write(json.dumps(record) + "\n")
 

@@ -2,11 +2,14 @@
 
 import os
 
+import pytest
 from comitia.checker.compiled.toolchain.cache import PROGRAM, digest_of, make_in
 from comitia.model import cache_limit
 from comitia.model.caching import entry_name, write_entry
 
 from .compiler_cache import run_folder
+
+pytestmark = pytest.mark.slow
 
 
 def write_program(folder, text):

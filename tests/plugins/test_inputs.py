@@ -2,12 +2,18 @@
 
 import ast
 import re
+import subprocess
+import sys
+from pathlib import Path
 
 import pytest
-from comitia.checker.targets.catalog import bundled_protocols
+from comitia.checker.targets.catalog import bundled_protocols, catalog, proofs
 
-from ..imports import ROOT, import_statements, python_files
-from .inputs import CODE, is_input
+from ..catalog_inputs import files_of
+from ..imports import ROOT, SOURCE_FOLDERS, import_statements, python_files
+from .inputs import CODE, CODE_JOBS, imported_helpers, is_input, is_judging
+
+pytestmark = pytest.mark.slow
 
 
 @pytest.mark.parametrize(
@@ -23,7 +29,6 @@ from .inputs import CODE, is_input
         ("specs/raft/Raft.tla", False),
         ("impl/runtime/replica.py", False),
         ("checker/processes/run.py", False),
-        ("tests/times.json", False),
         ("tests/test_manual.py", False),
         ("CHANGELOG.md", False),
     ],
@@ -33,27 +38,43 @@ def test_the_inputs_of_a_job(name, counts):
     assert is_input(name, CODE)
 
 
-def imported_helpers(path):
-    for node in import_statements(path):
-        if isinstance(node, ast.ImportFrom) and node.level:
-            base = path.parents[node.level - 1].joinpath(*(node.module or "").split("."))
-            modules = (base, base / "__init__", *(base / alias.name for alias in node.names))
-            yield from (file for module in modules if (file := module.with_suffix(".py")).exists())
-
-
 def test_no_job_of_a_protocol_uses_the_services():
-    pending = {path for path in python_files("tests") if re.search(r"mark\.protocol\b", path.read_text("utf-8"))}
-    assert pending
-    seen = set()
-    while pending:
-        seen |= pending
-        pending = {helper for path in pending for helper in imported_helpers(path)} - seen
+    modules = {path for path in python_files("tests") if re.search(r"mark\.protocol\b", path.read_text("utf-8"))}
+    assert modules
+    seen = {helper for path in modules for helper in imported_helpers(path) if helper.name != "conftest.py"}
     imports = [(path, ast.unparse(node)) for path in seen for node in import_statements(path)]
     services = re.compile(r"(impl|\s)\.+runtime|impl import runtime|checker(\.| import )processes")
     assert [(path, text) for path, text in imports if services.search(text)] == []
     assert [path for path in seen if re.search(r"\bProcesses\b", path.read_text("utf-8"))] == []
 
 
+LIST_FILES = """
+import sys, comitia
+read = set()
+sys.addaudithook(lambda event, arguments: event == "open" and read.add(str(arguments[0])))
+result = {call}
+assert result.exit_code == 0, result.report
+print(*read, *(getattr(module, "__file__", None) or "" for module in sys.modules.values()), sep="\\n")
+"""
+
+
+@pytest.mark.parametrize(
+    ("kind", "name", "call"),
+    [
+        ("model", "service/sessions-signed", "comitia.check('service/sessions-signed', engine='compiled')"),
+        ("proof", "paxos/agreement-any-size", "comitia.prove_inductive('paxos/agreement-any-size')"),
+    ],
+    ids=["model", "proof"],
+)
+def test_the_key_of_an_entry_covers_what_its_check_reads(compiler, kind, name, call):
+    script = LIST_FILES.format(call=call)
+    lines = subprocess.check_output([sys.executable, "-c", script], text=True).splitlines()
+    paths = {path for line in lines if (path := Path(line).resolve()).suffix in (".py", ".tla", ".cfg")}
+    read = {path for path in paths if any(path.is_relative_to(ROOT / folder) for folder in SOURCE_FOLDERS)}
+    own = set(files_of(next(entry for entry in (*catalog(), *proofs()) if entry.name == name)))
+    assert {path for path in read if not is_judging(path.relative_to(ROOT).as_posix(), kind)} == own
+
+
 def test_the_workflow_runs_every_job():
     workflow = (ROOT / ".github" / "workflows" / "full.yml").read_text(encoding="utf-8")
-    assert f"job: [{', '.join([CODE, *bundled_protocols()])}]" in workflow
+    assert f"job: [{', '.join([*CODE_JOBS, *bundled_protocols()])}]" in workflow

@@ -1,11 +1,8 @@
-"""Assigns each case of a test to a tier, and selects the tiers that run.
+"""Reads the tier of each case from its markers, and selects the tiers that run.
 
-The time that `times.py` has recorded for a case puts it into the quick, the slow or the full tier. The gate runs the
-first two, and `--all-cases` adds the third. The slow tier takes the cheapest cases of each test, up to a limit on their
-sum. So no test fills the gate with its many cases. A test that would have no case there keeps its cheapest one, up to a
-higher limit.
+A test without a marker is in the quick tier. `slow` moves it to the rest of the gate, and `full` out of the gate.
 
-- `pinned` keeps a test in the gate, however long it takes. `pinned(ID, ...)` keeps only the cases with these ids.
+- `full(only=IDS)`, `full(but=IDS)` and `full(after=N)` take some cases of a test out of the gate. The others are slow.
 - `sampled(N)` leaves the first Nth of a test's seeds in the gate, for each combination of its other parameters. So it
   never drops a case that somebody wrote. The full tier has a few more, and `--all-seeds` adds the rest.
 
@@ -13,15 +10,14 @@ A test that is named on the command line, as `FILE::NAME` or `FILE::NAME[ID]`, r
 """
 
 import math
+import re
 from collections import defaultdict
 
 import pytest
 
-from .times import GATE_SECONDS, ONLY_CASE_SECONDS, QUICK_SECONDS, TEST_SECONDS, Times
-
-TIMES = pytest.StashKey[Times]()
 TIER = pytest.StashKey[str]()
 OMITTED_COUNT = pytest.StashKey[int]()
+MODULE_MARKER = re.compile(r"^pytestmark = \[?\s*pytest\.mark\.(slow|full)\b", re.MULTILINE)
 SEED_PARAMETERS = {"seed", "seeds"}
 FULL_SEEDS_FACTOR = 3
 MIN_FULL_SEEDS = 10
@@ -36,21 +32,6 @@ def pytest_addoption(parser):
 
 def case_id(case):
     return case.name.partition("[")[2].removesuffix("]")
-
-
-def pytest_configure(config):
-    config.stash[TIMES] = Times(config.rootpath)
-
-
-def check_ids(cases):
-    """Fail if a marker names a case that the test lacks."""
-    named = {name for case in cases for marker in case.iter_markers("pinned") for name in marker.args}
-    if unknown := named - set(map(case_id, cases)):
-        pytest.fail(f"{cases[0].originalname}: a marker names unknown cases: {sorted(unknown)}", pytrace=False)
-
-
-def is_pinned(case):
-    return any(not marker.args or case_id(case) in marker.args for marker in case.iter_markers("pinned"))
 
 
 def find_unsampled_cases(cases):
@@ -75,33 +56,25 @@ def find_unsampled_cases(cases):
     return unsampled
 
 
-def recorded_seconds(case):
-    """Return the time of a case. A new case with the marker `long` is not quick, so it awaits its measurement."""
-    seconds = case.config.stash[TIMES].seconds(case.nodeid)
-    return math.inf if not seconds and case.get_closest_marker("long") else seconds
+def is_full(position, ids, *, only=None, but=(), after=0):
+    """Test whether a marker `full` with these keywords covers the case at a position of `ids`."""
+    if unknown := {*(only or ()), *but}.difference(ids):
+        pytest.fail(f"the marker `full` names unknown cases: {sorted(unknown)}", pytrace=False)
+    return position >= after and ids[position] not in but and (only is None or ids[position] in only)
 
 
 def assign_tiers(cases):
     """Store the tier of each case of one test."""
-    check_ids(cases)
     unsampled = find_unsampled_cases(cases)
-    total_seconds = 0
-    for case in sorted(cases, key=recorded_seconds):
-        seconds = recorded_seconds(case)
+    ids = list(map(case_id, cases))
+    for position, case in enumerate(cases):
+        markers = list(case.iter_markers("full"))
         if case in unsampled:
-            tier = unsampled[case]
-        elif seconds <= QUICK_SECONDS:
-            tier = "quick"
-        elif is_pinned(case):
-            tier = "slow"
+            case.stash[TIER] = unsampled[case]
+        elif any(is_full(position, ids, *marker.args, **marker.kwargs) for marker in markers):
+            case.stash[TIER] = "full"
         else:
-            total_seconds += seconds
-            tier = "slow" if seconds <= GATE_SECONDS and total_seconds <= TEST_SECONDS else "full"
-        case.stash[TIER] = tier
-    if not any(case.stash[TIER] in ("quick", "slow") for case in cases):
-        candidates = [case for case in cases if case not in unsampled and recorded_seconds(case) <= ONLY_CASE_SECONDS]
-        if candidates:
-            min(candidates, key=recorded_seconds).stash[TIER] = "slow"
+            case.stash[TIER] = "slow" if markers or case.get_closest_marker("slow") else "quick"
 
 
 @pytest.hookimpl(wrapper=True)
@@ -133,12 +106,19 @@ def select_tiers(config):
     """Return the tiers that the command line asks for."""
     has_paths = config.args_source == config.ArgsSource.ARGS
     all_cases = config.getoption("--all-cases")
-    default = "all" if has_paths or all_cases else "quick"
+    default = "all" if has_paths or all_cases or config.getoption("--all-seeds") else "quick"
     tier = config.getoption("--tier") or default
     tiers = {"quick", "slow"} if tier == "all" else {tier}
     if all_cases:
         tiers.add("full")
     return tiers
+
+
+def pytest_ignore_collect(collection_path, config):
+    """Keep the quick tier from importing a module that is slow as a whole. Those imports would take longer than it."""
+    if collection_path.match("test_*.py") and select_tiers(config) == {"quick"}:
+        return bool(MODULE_MARKER.search(collection_path.read_text(encoding="utf-8"))) or None
+    return None
 
 
 def deselect(config, items, omitted):
@@ -160,7 +140,5 @@ def pytest_collection_modifyitems(config, items):
 
 
 def pytest_terminal_summary(terminalreporter, config):
-    if count := config.stash.get(OMITTED_COUNT, 0):
-        terminalreporter.write_line(
-            f"Cases in other tiers: {count}. To run them, add `--tier all --all-cases --all-seeds`."
-        )
+    if config.stash.get(OMITTED_COUNT, 0):
+        terminalreporter.write_line("Other tiers have more cases. To run them, add `--all-cases --all-seeds`.")

@@ -17,6 +17,7 @@ from importlib import import_module
 from pathlib import Path
 from types import CodeType, ModuleType
 
+import pytest
 from comitia import impl
 from comitia.impl.protocols import PROTOCOLS
 
@@ -24,6 +25,8 @@ from ..checker.verify.held_out import HELD_OUT
 from ..checker.verify.reported import REPORTED
 from ..checker.verify.seeded import BUGS
 from .bugs import byzantine, crash
+
+pytestmark = pytest.mark.slow
 
 
 @cache

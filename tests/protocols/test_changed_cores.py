@@ -25,6 +25,8 @@ from .safe.multipaxos import FollowerCountsVotes, Lingers
 from .safe.paxos import AND_ALL_BUT_ONE, COMMIT, ELECTION, OR_ANY_TWO
 from .safe.zab import FlushDelay
 
+pytestmark = pytest.mark.slow
+
 CORES = {"paxos": PaxosCore, "multipaxos": MultiPaxosCore, "zab": ZabCore}
 MODULES = {"paxos": "Paxos.tla", "multipaxos": "MultiPaxos.tla", "zab": "Zab.tla"}
 
@@ -57,7 +59,6 @@ def lone_server(make_core):
     return make_core("a", (), lambda: 1)
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize("sizes", [(4, 2), (3, 4)], ids=["election", "commit"])
 @pytest.mark.parametrize("protocol", CORES)
 def test_the_simulator_heals_the_larger_quorum(protocol, sizes):
@@ -69,12 +70,10 @@ def test_the_simulator_heals_the_larger_quorum(protocol, sizes):
         assert simulate(protocol, seed, scenario, make_core=make_core).answered
 
 
-@pytest.mark.pinned
 def test_a_core_without_an_answer_needs_a_majority():
     assert can_serve(object(), "abc", 5) and not can_serve(object(), "ab", 4)
 
 
-@pytest.mark.pinned
 def test_epaxos_needs_its_own_quorum():
     core = EPaxosCore("a", "bcde", lambda: 1)
     assert can_serve(core, "abc", 5)
@@ -82,7 +81,6 @@ def test_epaxos_needs_its_own_quorum():
     assert not can_serve(core, "abc", 5)
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize("protocol", ["multipaxos", "zab"])
 def test_a_commit_quorum_keeps_its_leader_and_serves_writes_and_reads(protocol):
     cluster = comitia.Cluster(protocol, "abcde", core=with_quorums(protocol, 4, 2))
@@ -95,7 +93,7 @@ def test_a_commit_quorum_keeps_its_leader_and_serves_writes_and_reads(protocol):
     assert [cluster.cores[name].applied for name in "ac"] == [1, 0]
 
 
-@pytest.mark.pinned("paxos")
+@pytest.mark.full(but=["paxos"])
 @pytest.mark.parametrize("protocol", CORES)
 def test_verify_finds_disjoint_quorums_that_the_copy_shares(protocol, tmp_path):
     copy = edited_copy(protocol, tmp_path, commit=r" \/ Q # {}")
@@ -103,6 +101,7 @@ def test_verify_finds_disjoint_quorums_that_the_copy_shares(protocol, tmp_path):
     assert result.verdict in ("invariant", "action"), result.report
 
 
+@pytest.mark.full
 @pytest.mark.parametrize("rule", ["election", "commit"])
 @pytest.mark.parametrize("protocol", CORES)
 def test_check_finds_disjoint_quorums(protocol, rule, tmp_path):
@@ -110,7 +109,6 @@ def test_check_finds_disjoint_quorums(protocol, rule, tmp_path):
     assert comitia.check(copy, workers=1).verdict in ("invariant", "assumption")
 
 
-@pytest.mark.pinned
 def test_check_finds_disjoint_election_quorums_of_zab(tmp_path):
     copy = edited_copy("zab", tmp_path, election=OR_ANY_TWO, commit=AND_ALL_BUT_ONE)
     result = comitia.check(copy, constants={"Server": "{s1, s2, s3, s4}"}, engine="interpreted")
@@ -122,14 +120,13 @@ class SlowHeartbeats(MultiPaxosCore):
         super().__init__(*given, heartbeat_ticks=5, **named)
 
 
-@pytest.mark.pinned("Lingers")
+@pytest.mark.full(but=["Lingers"])
 @pytest.mark.parametrize("core", [SlowHeartbeats, Lingers, FollowerCountsVotes])
 def test_a_hunt_accepts_other_timers_and_early_learning(core):
     result = comitia.verify("multipaxos", core=core, search="hunt", max_states=2000)
     assert result.violated is None, result.report
 
 
-@pytest.mark.pinned
 def test_a_hunt_still_finds_a_delay_without_end(monkeypatch):
     monkeypatch.setattr(hunt, "SHORTENING_STEPS", 0)
 
@@ -140,7 +137,6 @@ def test_a_hunt_still_finds_a_delay_without_end(monkeypatch):
     assert comitia.verify("multipaxos", core=NeverFlushes, search="hunt", max_states=500).verdict == "deadlock"
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize(("protocol", "action"), [("paxos", "Make"), ("multipaxos", "Elect"), ("zab", "Establish")])
 def test_a_tracer_gets_each_step_once_and_an_untraced_core_keeps_none(protocol, action):
     description = find_protocol(protocol)
@@ -154,7 +150,6 @@ def test_a_tracer_gets_each_step_once_and_an_untraced_core_keeps_none(protocol, 
     assert not tracer.take() and not untraced.steps
 
 
-@pytest.mark.pinned
 def test_a_read_is_traced_after_an_earlier_value_of_its_batch():
     class Eager(PaxosLog):
         def _receive(self, message):
@@ -166,7 +161,6 @@ def test_a_read_is_traced_after_an_earlier_value_of_its_batch():
     assert [event.action for event in tracer.take()] == ["Make", "Promise", "AskRead"]
 
 
-@pytest.mark.pinned
 def test_a_vote_is_traced_before_the_ballot_that_follows_it():
     class TakesOver(PaxosCore):
         def _on_accept(self, request):
@@ -179,7 +173,6 @@ def test_a_vote_is_traced_before_the_ballot_that_follows_it():
     assert [event.action for event in derive_events("b", before, core.snapshot())] == ["Accept", "Promise"]
 
 
-@pytest.mark.pinned
 def test_a_vote_is_not_traced_before_a_promise_to_another_server():
     class BreaksPromise(PaxosCore):
         def _on_prepare(self, request):
@@ -194,7 +187,6 @@ def test_a_vote_is_not_traced_before_a_promise_to_another_server():
     assert (event.action, event.observations["promised[b]"]) == ("Accept", 3)
 
 
-@pytest.mark.pinned
 def test_a_commit_that_a_view_change_omits_is_traced_after_it():
     class CommitsLate(PbftCore):
         is_draining = False
@@ -218,7 +210,6 @@ def test_a_commit_that_a_view_change_omits_is_traced_after_it():
     assert "SendCommit by d" in cluster.validate().report.splitlines()[0]
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize("factor", [40, 400])
 def test_long_timeouts_are_a_budget_and_endless_ones_a_stall(factor):
     def make_core(node_id, peers, draw, durable):
@@ -233,12 +224,10 @@ def test_long_timeouts_are_a_budget_and_endless_ones_a_stall(factor):
             run()
 
 
-@pytest.mark.pinned
 def test_a_core_may_count_malformed_messages():
     assert Contract(lone_server(FlushDelay)).ignores([None]) is None
 
 
-@pytest.mark.pinned
 def test_a_needless_write_is_only_a_budget():
     class WritesAgain(MultiPaxosCore):
         _last_write = None
@@ -262,7 +251,6 @@ class ObeysEveryCandidate(MultiPaxosCore):
         return False
 
 
-@pytest.mark.pinned
 def test_a_cluster_that_mostly_lacks_a_leader_is_stalled():
     with pytest.raises(OracleViolation, match="progress"):
         SIMULATORS["multipaxos"].run(37, make_core=ObeysEveryCandidate, judge="without budgets")

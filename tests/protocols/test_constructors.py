@@ -11,7 +11,7 @@ from comitia.impl.protocols import BYZANTINE, PROTOCOLS
 
 from ..tools.public_api import rule_methods
 
-pytestmark = pytest.mark.pinned
+pytestmark = pytest.mark.slow
 
 SETTINGS = {
     "pbft": {"checkpoint_interval": 2, "window": 4},

@@ -15,6 +15,8 @@ from comitia.impl.simulator.raft import simulate
 
 from .support import numbered, raft_validator, replay
 
+pytestmark = pytest.mark.slow
+
 Event = dict[str, Any]
 ONLY_SENDS = {"SendAppendEntries", "HandleVoteRequest", "HandleAppendRequest"}
 """Raft actions that may do nothing but send or consume messages.
@@ -83,7 +85,6 @@ def observations(events: list[Event]) -> Iterator[tuple[int, str]]:
     return ((index, path) for index, event in enumerate(events) for path in event["obs"])
 
 
-@pytest.mark.pinned
 def test_a_changed_observation_is_refused_where_it_is_made(run: Run) -> None:
     for index, path in run.sample(list(observations(run.events))):
         event = run.events[index]
@@ -93,6 +94,7 @@ def test_a_changed_observation_is_refused_where_it_is_made(run: Run) -> None:
         assert [mismatch.path for mismatch in result.refusals[0].mismatches] == [path]
 
 
+@pytest.mark.full
 def test_a_forged_message_is_refused_and_compared_with_the_true_one(run: Run) -> None:
     variants = [
         (index, field)
@@ -116,7 +118,6 @@ def test_a_forged_message_is_refused_and_compared_with_the_true_one(run: Run) ->
         assert refusal.nearest is not None and len(refusal.nearest.differences) == 1
 
 
-@pytest.mark.pinned
 def test_a_dropped_event_is_detected(run: Run) -> None:
     indices = [index for index, event in enumerate(run.events) if event["action"] not in ONLY_SENDS]
     for index in run.sample(indices):
@@ -137,7 +138,6 @@ def test_two_events_of_a_server_in_the_wrong_order_are_refused(run: Run) -> None
         assert result.verdict is Verdict.DOES_NOT_CONFORM, (first, second)
 
 
-@pytest.mark.pinned
 def test_a_message_received_before_it_was_sent_is_refused(run: Run) -> None:
     """Validation refuses a trace in which a vote request is received before the Timeout event that sends it."""
     sent = {

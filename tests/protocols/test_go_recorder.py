@@ -15,7 +15,7 @@ BUGS = {
     "CommitOnQuorum": ("Entry{rf.term, command})\n", "Entry{rf.term, command})\nrf.commit = rf.last()\n"),
 }
 
-pytestmark = pytest.mark.skipif(not shutil.which("go"), reason="needs Go")
+pytestmark = [pytest.mark.slow, pytest.mark.skipif(not shutil.which("go"), reason="needs Go")]
 
 
 @pytest.fixture(scope="module")
@@ -34,6 +34,7 @@ def go_test(package, pattern):
     return subprocess.run(command, cwd=package, env=environment, capture_output=True, text=True, check=False)
 
 
+@pytest.mark.full
 def test_a_correct_raft_conforms_through_faults(package, judge):
     process = go_test(package, ".")
     assert process.returncode == 0, process.stdout + process.stderr
@@ -45,6 +46,7 @@ def test_a_correct_raft_conforms_through_faults(package, judge):
     )
 
 
+@pytest.mark.full
 @pytest.mark.parametrize("rule", BUGS)
 def test_a_seeded_bug_is_named(rule, package, judge):
     source = package / "raft.go"

@@ -10,13 +10,12 @@ from .attacks import assert_all_conform, assert_changes_are_refused, assert_publ
 from .runs import run_seed
 from .support import hotstuff_validator
 
-pytestmark = pytest.mark.protocol("hotstuff")
+pytestmark = [pytest.mark.slow, pytest.mark.protocol("hotstuff")]
 
 RUNS, BASIC_RUNS = 78, 22
 ACTIONS = {"EnterView", "Propose", "SendVote", "SendTimeout", "Learn", "Commit", "Restart"}
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize("seeds", split_seeds("hotstuff", RUNS))
 @pytest.mark.sampled(2)
 def test_under_every_attack_correct_replicas_agree_progress_and_conform(seeds: range) -> None:
@@ -29,6 +28,7 @@ def test_basic_hotstuff_conforms_under_every_attack_too() -> None:
     assert assert_all_conform("basic-hotstuff", range(BASIC_RUNS))[1] == ACTIONS | {"Confirm"}
 
 
+@pytest.mark.full(but=["CheckCertificates"])
 @pytest.mark.parametrize("guard", SEEDED_BUGS)
 def test_the_seeds_of_the_published_table_show_the_bug(guard: str) -> None:
     assert_published_seeds_expose("hotstuff", guard)

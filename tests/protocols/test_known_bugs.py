@@ -12,6 +12,8 @@ from comitia.impl.simulator.registry import SIMULATORS
 from .bugs import byzantine, crash
 from .bugs.bug import Bug
 
+pytestmark = pytest.mark.slow
+
 MAX_SEEDS = 500
 SHORT_BOUND_MS = 4200
 """A bound for progress that the correct Byzantine cores meet with these seeds. It ends a stuck run sooner."""
@@ -29,11 +31,24 @@ def assert_is_found(bug: Bug, simulator: Simulator | None = None) -> None:
     warnings.warn(f"the seed has moved: record {found.seed}, {found.failure!r} to save the search", stacklevel=2)
 
 
+@pytest.mark.full(
+    but=[
+        "multipaxos-obeys-deaf-candidates",
+        "raft-answers-old-rounds",
+        "multipaxos-confirms-reads-alone",
+        "multipaxos-reads-before-recovery",
+        "raft-votes-during-a-lease",
+        "raft-keeps-a-cut-membership",
+    ]
+)
 @pytest.mark.parametrize("name", crash.BUGS)
 def test_a_seed_finds_a_bug_of_a_crash_tolerant_core_and_passes_without_it(name: str) -> None:
     assert_is_found(crash.BUGS[name])
 
 
+@pytest.mark.full(
+    but=["LosesCheckpoint", "NeverSkips", "TwoThirdsAreAQuorum", "TrustsCertifiedValue", "CallsLatePartsWrong"]
+)
 @pytest.mark.parametrize("name", byzantine.BUGS)
 def test_a_seed_finds_a_bug_of_a_byzantine_core_and_passes_without_it(name: str) -> None:
     bug = byzantine.BUGS[name]

@@ -27,6 +27,8 @@ from comitia.impl.runtime.traces.tracing import merge
 from ..impl.runtime.support import Counter
 from .support import EXTENDED_RAFT, HOTSTUFF, SPECS, TENDERMINT, replay
 
+pytestmark = pytest.mark.slow
+
 THREE = {"n1": "n1:1", "n2": "n2:1", "n3": "n3:1"}
 FOUR = {**THREE, "n4": "n4:1"}
 EVENTS = 1300
@@ -118,6 +120,7 @@ def conforms(validator: Validator, make_protocol, folder, nodes=THREE, ask=begin
     assert served > EVENTS / 50
 
 
+@pytest.mark.full
 @pytest.mark.parametrize("name", REGISTERED)
 def test_registered_protocols_conform_despite_crashes(tmp_path, name):
     protocol = find_protocol(name)
@@ -125,6 +128,7 @@ def test_registered_protocols_conform_despite_crashes(tmp_path, name):
     conforms(validator, lambda trace: Replicated(protocol, trace), tmp_path)
 
 
+@pytest.mark.full
 def test_commuting_commands_conform_despite_crashes(tmp_path):
     """Sessions need not exist: the core orders a command by its keys, whatever its result."""
     protocol, rng = find_protocol("epaxos"), random.Random(0)
@@ -138,6 +142,7 @@ def test_commuting_commands_conform_despite_crashes(tmp_path):
     conforms(validator, lambda trace: Replicated(protocol, trace, commuting=True), tmp_path, ask=ask)
 
 
+@pytest.mark.full
 @pytest.mark.parametrize(("protocol", "specification"), [("tendermint", TENDERMINT), ("hotstuff", HOTSTUFF)])
 def test_byzantine_protocols_conform_despite_crashes(tmp_path, protocol, specification):
     public_keys = make_keys(tmp_path / "keys", [*FOUR, "c"])
@@ -156,6 +161,5 @@ def test_byzantine_protocols_conform_despite_crashes(tmp_path, protocol, specifi
     conforms(load_validator(specification), make_protocol, tmp_path, FOUR, ask)
 
 
-@pytest.mark.pinned
 def test_raft_conforms_despite_crashes(tmp_path):
     conforms(load_validator(EXTENDED_RAFT), lambda trace: Raft(trace=trace), tmp_path)

@@ -15,7 +15,7 @@ from ..impl.multipaxos.seeded import SEEDED
 from .scripts import ELECTION, SILENCE, Script
 from .services import find_failure
 
-pytestmark = pytest.mark.protocol("multipaxos")
+pytestmark = [pytest.mark.slow, pytest.mark.protocol("multipaxos")]
 
 
 def leave_gap(script: Script) -> None:
@@ -76,6 +76,7 @@ def test_the_core_conforms(play: Callable[[Script], None]) -> None:
     assert script.judge().verdict is Verdict.CONFORMS
 
 
+@pytest.mark.full(but=["recovers nothing behind a gap", "recovers nothing", "takes the first vote"])
 @pytest.mark.parametrize("bug", SEEDED)
 def test_a_missing_rule_is_noticed(bug: str) -> None:
     if bug not in SCRIPTS:

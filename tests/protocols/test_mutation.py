@@ -11,6 +11,8 @@ pytest.importorskip("coverage")
 from ..campaigns.mutation import KILLED, UNCHANGED, drawn_mutants, judge, real_runs
 from .mutants import apply, mutants_of
 
+pytestmark = pytest.mark.full
+
 SOURCE = """
 class Quorum:
     @staticmethod

@@ -13,6 +13,8 @@ from comitia.checker.conformance.spec_lookup import SPECS
 from comitia.model.modules.loader import load_module
 from comitia.model.semantics import ir
 
+pytestmark = pytest.mark.slow
+
 MODULES = [
     *(f"{name.lower()}/{name}Reads" for name in ("EPaxos", "MultiPaxos", "Paxos", "Zab")),
     *(f"{name.lower()}/{name}" for name in ("HotStuff", "PBFT", "Tendermint")),
@@ -59,7 +61,6 @@ def unnamed(node, module, labels):
         yield from unnamed(part, module, labels)
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize("name", MODULES)
 def test_every_guard_has_a_name(name):
     module = load_module(SPECS / f"{name}.tla")
@@ -82,6 +83,7 @@ def recorded(protocol, folder):
     return header, [one for one in events if "seq" in one]
 
 
+@pytest.mark.full(only=["pbft-SendCommit-CommitOnce", "epaxos-PreAccept-PreAcceptFirst", "hotstuff-Learn-LearnNewer"])
 @pytest.mark.parametrize(
     ("protocol", "action", "rule"),
     [

@@ -21,6 +21,8 @@ from ..campaigns.pbft_logs import RecordedSimulation, check_seed, first_refusal,
 from ..checker.conformance.support import SHORT_RUNS
 from .pbft_events import SPEC, UNEXECUTED, line, log, restart, written
 
+pytestmark = pytest.mark.slow
+
 FIRST = "pp a 0 x, p bc 0 x, c abc 0 x, x a 0 x"
 SECOND = "pp b 1 y, p cd 1 y, c bcd 1 y, x b 1 y"
 LONE_COMMIT = "pp a 0 x, p bc 0 x, c a 0 x"
@@ -122,13 +124,13 @@ SITUATIONS = {
 }
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize(("rule", "lines"), BROKEN)
 def test_a_broken_rule_is_named(judge, rule, lines):
     result = judge(lines)
     assert result.exit_code == 1 and f"\n  {rule}: " in result.text, result.text
 
 
+@pytest.mark.full(only=["views from 1", "numbers of 64 bits", "fewer tolerated faults"])
 @pytest.mark.parametrize("name", ALLOWED)
 def test_a_safe_run_conforms(judge, name):
     result = judge(ALLOWED[name])
@@ -171,7 +173,6 @@ def test_a_situation_is_counted_once(judge, name):
     assert judge(SITUATIONS[name]).exercised.counts[name] == 1
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize(("quorum", "count"), [("abc", 1), ("bcd", 0)])
 def test_rivals_test_the_rule_only_if_the_primary_had_a_choice(judge, quorum, count):
     counts = judge(
@@ -180,7 +181,6 @@ def test_rivals_test_the_rule_only_if_the_primary_had_a_choice(judge, quorum, co
     assert (counts["RivalsPrepared"], counts["RivalsDecided"]) == (1, count)
 
 
-@pytest.mark.pinned
 def test_an_edited_copy_passes_although_a_later_situation_does_not_fit_it(tmp_path):
     module = tmp_path / "PBFTGeneral.tla"
     module.write_text((SPECS / f"{SPEC}.tla").read_text().replace("Arrived", "Present"))
@@ -219,6 +219,7 @@ def test_separate_files_are_no_evidence_of_a_quorum(tmp_path):
     assert result.exit_code == 2 and ": conforms" in result.output and "one file" in result.output, result.output
 
 
+@pytest.mark.full(but=["CommitOnQuorum", "StopInOldView", "DecideOnQuorum"])
 @pytest.mark.parametrize("rule", FORKS)
 def test_replicas_disagree_without_the_rule(tmp_path, rule):
     result = comitia.validate(
@@ -237,11 +238,13 @@ def prove_without(rules, folder):
     return CliRunner().invoke(main, ["prove", "inductive", str(module.parent / "open-any-size")])
 
 
+@pytest.mark.full
 def test_the_proof_holds_without_the_other_rules(tmp_path):
     result = prove_without(NOT_FOR_AGREEMENT, tmp_path)
     assert result.exit_code == 0, result.output
 
 
+@pytest.mark.full(but=["DecideOnQuorum"])
 @pytest.mark.protocol("pbft")
 @pytest.mark.parametrize("rule", FORKS)
 def test_the_proof_fails_without_the_rule(tmp_path, rule, monkeypatch):
@@ -257,6 +260,7 @@ def test_the_reference_says_which_rules_the_proof_needs():
     assert re.findall(r"\| `(\w+)` .* the proof holds \|", text) == list(NOT_FOR_AGREEMENT)
 
 
+@pytest.mark.full(but=["1"])
 @pytest.mark.sampled(3)
 @pytest.mark.parametrize("seed", range(6))
 def test_our_core_conforms(seed):
@@ -289,6 +293,7 @@ def test_a_lone_replica_logs_the_votes_that_it_does_not_send():
     assert result.verdict is Verdict.CONFORMS and not result.gaps
 
 
+@pytest.mark.full(but=["VoteOnce-VoteOnce"])
 @pytest.mark.parametrize(("guard", "rule"), [("VoteOnce", "VoteOnce"), ("CertifiedState", "SameState")])
 def test_a_seeded_bug_of_our_core_is_named(guard, rule):
     assert first_refusal(guard, range(5))[1] == rule

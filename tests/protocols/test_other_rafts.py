@@ -15,6 +15,8 @@ from ..checker.conformance.support import SHORT_RUNS
 from ..tools.rafts.record import missing, record
 from .raft_events import COMMITTED, COPIED, HELD, OVERTAKEN, RIVAL, SUCCEEDED, TWO, VOTED, play
 
+pytestmark = pytest.mark.slow
+
 ROOT = Path(__file__).parents[2]
 RECORDED = ROOT / "tests" / "testdata" / "conformance" / "etcd.ndjson"
 """The start of a run of etcd's raft 3.4.23."""
@@ -161,13 +163,29 @@ def judge(tmp_path_factory: pytest.TempPathFactory) -> Judge:
     return Judge("raft/RaftGeneral", mapping, hint_seconds=0, accepted=SHORT_RUNS)
 
 
+@pytest.mark.full(
+    only=[
+        "lone voter commits the addition of a second",
+        "voters of the log",
+        "lone founder",
+        "lone founder that has added a voter",
+        "lone voter commits at a restart",
+        "lone voter drops its tail at a restart",
+        "disk loses what was not promised",
+        "snapshot that finishes late",
+        "state machine in memory",
+        "installed snapshot",
+        "replay",
+        "durable state machine",
+        "command after a snapshot",
+    ]
+)
 @pytest.mark.parametrize("name", ALLOWED)
 def test_a_freedom_conforms(name: str, judge: Judge, tmp_path: Path) -> None:
     result = play(judge, ALLOWED[name], tmp_path)
     assert result.exit_code == 0, result.text
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize("name", REFUSED)
 def test_a_rule_refuses_the_last_event_and_is_named(name: str, judge: Judge, tmp_path: Path) -> None:
     script, rule = REFUSED[name]
@@ -207,6 +225,7 @@ def test_the_readme_says_of_each_rule_whether_the_proof_needs_it() -> None:
     assert sorted([*NEEDED, *NOT_NEEDED]) == sorted({rule for _, rule in REFUSED.values()})
 
 
+@pytest.mark.full
 @pytest.mark.protocol("raft")
 @pytest.mark.long
 @pytest.mark.parametrize("rule", NEEDED)
@@ -217,6 +236,7 @@ def test_a_lemma_needs_the_rule(rule: str, tmp_path: Path, monkeypatch: pytest.M
     assert NEEDED[rule] in {one["lemma"] for one in unproved if one["goal"] != "evaluation"}, result.report
 
 
+@pytest.mark.full
 @pytest.mark.protocol("raft")
 @pytest.mark.long
 def test_the_proof_needs_no_other_rule(tmp_path: Path) -> None:
@@ -246,6 +266,7 @@ def test_a_recorded_run_of_etcd_conforms(judge: Judge) -> None:
     assert (result.exit_code, result.data["absent_events"]) == (0, [*absent, "uses_voters", "failed"]), result.text
 
 
+@pytest.mark.full
 def test_libraft_gives_its_known_results(judge: Judge, tmp_path: Path) -> None:
     if reason := missing():
         pytest.skip(reason)
@@ -254,7 +275,6 @@ def test_libraft_gives_its_known_results(judge: Judge, tmp_path: Path) -> None:
     assert [one.data["event"]["title"] if one.exit_code else None for one in results] == refused
 
 
-@pytest.mark.pinned
 def test_a_suggested_waiver_fits_other_nodes_and_roles(judge: Judge, tmp_path: Path) -> None:
     refused = play(judge, OVERTAKEN + '3 appended 2 3 3 "z"', tmp_path)
     (waiver,) = re.findall(r"NoEntryOfLaterTerm = \{.*", refused.text)
@@ -278,7 +298,6 @@ def test_events_can_test_the_rules_on_old_entries_and_saved_votes(judge: Judge, 
     assert {"CommitOwnTerm", "KeepPromisedVote"} <= {*play(judge, HELD.rstrip(";"), tmp_path).exercised.untested}
 
 
-@pytest.mark.pinned
 def test_the_bundled_mapping_fits_a_copy_that_lacks_the_later_check(tmp_path: Path) -> None:
     text = (ROOT / "specs" / "raft" / "RaftGeneral.tla").read_text(encoding="utf-8")
     text = re.sub(r"(?m)^(ReportWriter|NoEntryOfLaterTerm)\(.*\n.*\n|^.*: ReportWriter.*\n", "", text)

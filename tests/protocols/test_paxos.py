@@ -18,7 +18,7 @@ from ..sampling import sample_size
 from .services import find_failure
 from .support import SPECS, replay
 
-pytestmark = pytest.mark.protocol("paxos")
+pytestmark = [pytest.mark.slow, pytest.mark.protocol("paxos")]
 
 RUNS = 60
 MAX_SEEDS = 500
@@ -42,10 +42,12 @@ def run(validator: Validator, seeds: range) -> None:
         assert (result.verdict, result.warnings) == (Verdict.CONFORMS, ()), (seed, text_report(result))
 
 
+@pytest.mark.full
 def test_runs_agree_and_conform(validator: Validator) -> None:
     run(validator, range(sample_size(RUNS)))
 
 
+@pytest.mark.full(but=["promises anything", "accepts anything", "votes without a promise", "forgets its promise"])
 @pytest.mark.parametrize("bug", SEEDED)
 def test_a_missing_rule_is_noticed(bug: str, validator: Validator) -> None:
     def conforms(seed: int) -> bool:
@@ -55,11 +57,13 @@ def test_a_missing_rule_is_noticed(bug: str, validator: Validator) -> None:
     assert not all(conforms(seed) for seed in range(MAX_SEEDS))
 
 
+@pytest.mark.full(but=["accepts anything", "votes without a promise"])
 @pytest.mark.parametrize("bug", [bug for bug in SEEDED if bug != "half is enough"])
 def test_a_missing_rule_is_noticed_in_a_service(bug: str) -> None:
     assert find_failure(PROTOCOL, partial(PaxosLog, make_slot=SEEDED[bug]))
 
 
+@pytest.mark.full(only=["takes any vote"])
 @pytest.mark.parametrize("bug", SHOWN_BY_RUNS)
 def test_the_agreement_oracle_detects_the_bug(bug: str) -> None:
     with pytest.raises(OracleViolation, match="agreement"):

@@ -14,7 +14,7 @@ from .attacks import assert_all_conform, assert_changes_are_refused, split_seeds
 from .runs import unexpected_warnings
 from .support import pbft_validator, replay
 
-pytestmark = pytest.mark.protocol("pbft")
+pytestmark = [pytest.mark.slow, pytest.mark.protocol("pbft")]
 
 RUNS = 100
 ACTIONS = {
@@ -24,7 +24,6 @@ ACTIONS = {
 }
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize("seeds", split_seeds("pbft", RUNS))
 @pytest.mark.sampled(2)
 def test_under_every_attack_correct_replicas_agree_progress_and_conform(seeds: range) -> None:
@@ -33,6 +32,7 @@ def test_under_every_attack_correct_replicas_agree_progress_and_conform(seeds: r
     assert counts["refusals"] > len(seeds)
 
 
+@pytest.mark.full
 def test_every_step_is_in_the_traces_and_every_event_is_explained() -> None:
     validator = pbft_validator()
     actions: set[str] = set()
@@ -45,6 +45,7 @@ def test_every_step_is_in_the_traces_and_every_event_is_explained() -> None:
     assert actions == ACTIONS
 
 
+@pytest.mark.full
 def test_a_changed_observation_is_refused_where_it_is_made() -> None:
     assert_changes_are_refused(pbft_validator(), simulate(2, "mixed").trace_lines, 15)
 
@@ -57,6 +58,7 @@ def test_a_trace_cannot_choose_the_guards_it_is_checked_against() -> None:
         replay(pbft_validator(), [json.dumps(data), *events])
 
 
+@pytest.mark.full(but=["20084-transfer"])
 @pytest.mark.parametrize(("seed", "oracle"), [(20084, "transfer"), (1012, "progress")])
 def test_states_that_view_changes_overtake_exceed_only_a_budget(seed: int, oracle: str) -> None:
     findings = simulate(seed, "random", judge="without budgets").findings

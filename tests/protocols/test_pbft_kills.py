@@ -9,6 +9,8 @@ from ..checker.conformance.support import SHORT_RUNS
 from .node_files import splitting_judge
 from .pbft_events import SPEC, UNEXECUTED, line, log, restart, written
 
+pytestmark = pytest.mark.slow
+
 TWO_COMMITS = "pp a 0 x, p bc 0 x, c bc 0 x"
 
 
@@ -44,6 +46,7 @@ def with_starts(lines):
     return [*(line("started", node, replicas=list("abcd")) for node in "abcd"), *lines]
 
 
+@pytest.mark.full(but=["2"])
 @pytest.mark.parametrize("skew", [None, 0, 2])
 def test_a_saved_execution_conforms_only_with_a_quorum(skew, tmp_path):
     judge = Judge(SPEC, hint_seconds=0, accepted=SHORT_RUNS) if skew is None else splitting_judge(SPEC, tmp_path, skew)

@@ -9,6 +9,8 @@ from comitia.checker.conformance.validation import Validator, load_validator
 
 from .support import SPECS, numbered, replay
 
+pytestmark = pytest.mark.slow
+
 Event = dict[str, Any]
 
 REPLICAS = ["r0", "r1", "r2", "r3"]

@@ -26,7 +26,7 @@ from ..support import worded
 from .runs import assert_all_pass, run_seeds
 from .support import RAFT, extended_raft_validator, raft_validator, replay
 
-pytestmark = pytest.mark.protocol("raft")
+pytestmark = [pytest.mark.slow, pytest.mark.protocol("raft")]
 
 SEEDS = 8
 SERVICE_SEEDS = 3
@@ -55,6 +55,7 @@ ACTIONS = {
 SERVICES = [name for name, scenario in SCENARIOS.items() if isinstance(scenario, ServiceScenario)]
 
 
+@pytest.mark.full(but=["hand-over"])
 @pytest.mark.parametrize("scenario", [name for name in SCENARIOS if name not in SERVICES])
 def test_runs_conform(scenario: str) -> None:
     validator = raft_validator()
@@ -67,6 +68,7 @@ def test_runs_conform(scenario: str) -> None:
         assert sum(result.actions.values()) == len(run.trace_lines) - 1
 
 
+@pytest.mark.full
 def test_runs_of_services_conform_and_take_every_action() -> None:
     validator = extended_raft_validator()
     actions: Counter[str] = Counter()
@@ -83,6 +85,7 @@ def test_runs_of_services_conform_and_take_every_action() -> None:
     assert set(actions) == (called | {"BecomeLeader", "Wipe"}) - by_name_only
 
 
+@pytest.mark.full
 @pytest.mark.parametrize("part", range(4))
 def test_every_run_passes_the_oracles_and_conforms(part: int) -> None:
     seeds = range(1000 + part * RUNS // 4, 1000 + (part + 1) * RUNS // 4)
@@ -95,7 +98,9 @@ def test_a_lease_lasts_while_all_clocks_stand_still() -> None:
     assert "ReadByLease" in actions
 
 
-@pytest.mark.pinned("TermBeforeLength", "RefuseStaleLeader", "IgnoreStaleRejection", "CommitMonotone")
+@pytest.mark.full(
+    but=["OneVotePerTerm", "TermBeforeLength", "RefuseStaleLeader", "IgnoreStaleRejection", "CommitMonotone"]
+)
 @pytest.mark.parametrize("bug", FOUND_IN_RUNS, ids=[bug.guard for bug in FOUND_IN_RUNS])
 def test_a_missing_guard_is_found(bug: SeededBug) -> None:
     assert bug.scenario is not None
@@ -122,6 +127,7 @@ def test_a_commit_index_that_rises_too_little_is_not_reported_as_falling() -> No
     assert report.splitlines()[1].startswith("  FollowLeadersCommit: ")
 
 
+@pytest.mark.full
 @pytest.mark.parametrize("bug", FOUND_IN_SERVICES, ids=[bug.guard for bug in FOUND_IN_SERVICES])
 def test_a_missing_guard_of_a_service_is_found(bug: SeededBug) -> None:
     assert bug.scenario is not None
@@ -145,6 +151,7 @@ Maps the name of each guard to a description of the difference.
 """
 
 
+@pytest.mark.full(but=["CountVotesOfTerm"])
 @pytest.mark.parametrize("bug", FOUND_IN_RUNS, ids=[bug.guard for bug in FOUND_IN_RUNS])
 def test_a_core_without_a_guard_follows_the_specification_without_it(bug: SeededBug) -> None:
     assert bug.scenario is not None
@@ -167,6 +174,7 @@ def test_a_trace_cannot_choose_the_guards_it_is_checked_against() -> None:
         replay(raft_validator(), [json.dumps(data), *events])
 
 
+@pytest.mark.full
 def test_only_a_trace_of_an_earlier_release_may_answer_a_heartbeat_of_an_earlier_term() -> None:
     header = make_extended_header("ab", [], Membership(frozenset("a"), frozenset("b")), has_pre_vote=False)
     steps = [("a", "Timeout"), ("a", "Save"), ("a", "BecomeLeader"), ("a", "Save"), ("a", "BeginRound")]
@@ -191,7 +199,6 @@ def test_a_factory_that_drops_the_nonce_cannot_make_a_joining_server() -> None:
         simulate(0, "replacement", make_core=lambda *arguments: RaftCore(*arguments[:6]))
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize("actions", [("Timeout", "BecomeLeader"), ("Timeout", "Wipe")], ids=["unsaved", "wiped"])
 def test_only_a_trace_that_knows_servers_by_name_may_take_an_unproved_step(actions) -> None:
     header = make_extended_header("a", [], has_pre_vote=False)

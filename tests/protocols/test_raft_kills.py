@@ -9,6 +9,8 @@ from ..support import worded
 from .node_files import splitting_judge
 from .raft_states import COMMITTED, ELECTED, RESTART, TWO, X, Y, record_states
 
+pytestmark = pytest.mark.slow
+
 KILLED = {**RESTART, "role": "follower"}
 COPY = ("b", {"log": [X]})
 JOINT = (1, None, "ab", "abc")
@@ -87,6 +89,7 @@ def judge(tmp_path_factory):
     return lambda run, node, disk: judge_file(record_states([*run, (node, KILLED | disk)], path))
 
 
+@pytest.mark.full(but=["a commit index and a later term", "an asynchronous write", "the end of joint consensus"])
 @pytest.mark.parametrize("name", NEEDS_MAJORITY)
 def test_a_saved_commit_conforms_only_with_a_majority(name, judge):
     run, copy, disk = NEEDS_MAJORITY[name]
@@ -95,6 +98,15 @@ def test_a_saved_commit_conforms_only_with_a_majority(name, judge):
     assert judge(run, "a", disk).rules == ["CommitOnQuorum"]
 
 
+@pytest.mark.full(
+    but=[
+        "a campaign",
+        "an election and a later term",
+        "unchanged voters",
+        "a successor's entry and commit",
+        "a lone voter's whole term",
+    ]
+)
 @pytest.mark.parametrize("name", CONFORMING)
 def test_a_saved_step_conforms(name, judge):
     result = judge(*CONFORMING[name])
@@ -106,6 +118,7 @@ def test_a_kill_excuses_no_broken_rule(rule, judge):
     assert judge(*REFUSED[rule]).rules == [rule]
 
 
+@pytest.mark.full
 @pytest.mark.parametrize("skew", [0, 2])
 def test_a_file_for_each_node_gives_the_same_verdicts(skew, tmp_path):
     judge_parts = splitting_judge("raft/RaftGeneral", tmp_path, skew)

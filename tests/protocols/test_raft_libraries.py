@@ -13,6 +13,8 @@ from comitia.checker.suite.library_jobs import LIBRARIES
 from ..support import run
 from ..tools.rafts.jobs import GOPATH, PACKAGES, environment, missing, write_job
 
+pytestmark = pytest.mark.slow
+
 LIBRARY_BUGS = {
     "etcd-raft": ("log.go", " && l.zeroTermOnErrCompacted(l.term(maxIndex)) == term", "", "CommitOwnTerm"),
     "hashicorp-raft": ("commitment.go", "matched[(len(matched)-1)/2]", "matched[len(matched)-1]", "CommitOnQuorum"),
@@ -96,7 +98,6 @@ def edit(path, old, new):
     path.write_text(path.read_text().replace(old, new))
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize("library", ["hashicorp-raft"])
 def test_a_short_job_passes(package):
     """Keep the whole job out of the gate: its runs do not repeat, and the library's bugs have rare forms."""
@@ -106,7 +107,7 @@ def test_a_short_job_passes(package):
     assert "10 traces: 10 conform" in output, output
 
 
-@pytest.mark.pinned("etcd-raft")
+@pytest.mark.full(but=["etcd-raft"])
 @pytest.mark.parametrize("library", LIBRARIES)
 def test_the_job_passes_as_it_is(library, package):
     code, output = check(package)
@@ -114,7 +115,6 @@ def test_the_job_passes_as_it_is(library, package):
     assert code == 0 or library == "hashicorp-raft", output
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize("library", ["hashicorp-raft"])
 @pytest.mark.parametrize(
     ("test", "events"),
@@ -134,7 +134,6 @@ def test_an_installed_snapshot_is_logged_before_its_effects(package, test, event
     assert re.findall(r'"event":"(\w+)".*"node":"(\w+)"', done.stdout) == events
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize("library", LIBRARIES)
 def test_the_job_names_a_bug_of_the_library(library, package, tmp_path):
     file, old, new, rule = LIBRARY_BUGS[library]
@@ -145,7 +144,7 @@ def test_the_job_names_a_bug_of_the_library(library, package, tmp_path):
     assert code == 1 and f"  {rule}, in " in output, output
 
 
-@pytest.mark.pinned("etcd-raft")
+@pytest.mark.full(but=["etcd-raft"])
 @pytest.mark.parametrize("library", LIBRARIES)
 def test_the_job_finds_a_restore_that_keeps_old_keys(library, package):
     edit(package / "system_test.go", "\ts.values = map[string]string{}\n", "")
@@ -153,6 +152,7 @@ def test_the_job_finds_a_restore_that_keeps_old_keys(library, package):
     assert code == 1 and "two state machines differ" in output, output
 
 
+@pytest.mark.full
 @pytest.mark.parametrize("library", ["hashicorp-raft"])
 def test_a_snapshot_that_cannot_be_saved_fails_the_job(package):
     edit(package / "system_test.go", "return sink.Close()", "return io.ErrShortWrite")
@@ -160,6 +160,7 @@ def test_a_snapshot_that_cannot_be_saved_fails_the_job(package):
     assert code == 1 and "failed to persist snapshot" in output, output
 
 
+@pytest.mark.full
 @pytest.mark.parametrize("library", ["etcd-raft"])
 def test_a_run_that_hangs_shows_where_and_ends_the_job(package):
     edit(package / "runs_test.go", "90 * time.Second", "3 * time.Second")
@@ -169,6 +170,7 @@ def test_a_run_that_hangs_shows_where_and_ends_the_job(package):
     assert "system_test.go" in (package / "runs" / "seed-1.txt").read_text()
 
 
+@pytest.mark.full
 @pytest.mark.parametrize("library", ["etcd-raft"])
 def test_a_required_situation_that_is_missing_fails_the_job(package):
     with (package / "required.txt").open("ab") as required:
@@ -177,7 +179,7 @@ def test_a_required_situation_that_is_missing_fails_the_job(package):
     assert code == 2 and re.search("never reached: .*OldMessageIgnored", output), output
 
 
-@pytest.mark.pinned("hashicorp-raft-batches")
+@pytest.mark.full(but=["hashicorp-raft-batches"])
 @pytest.mark.parametrize("method", [BATCHES, CONFIGURATIONS], ids=["batches", "configurations"])
 @pytest.mark.parametrize("library", ["hashicorp-raft"])
 def test_an_optional_interface_is_kept_and_its_panic_fails_the_run(package, method):

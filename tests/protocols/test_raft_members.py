@@ -13,6 +13,8 @@ from comitia.checker.conformance.spec_lookup import SPECS
 
 from ..checker.conformance.support import short_segments
 
+pytestmark = pytest.mark.slow
+
 
 def _state(node, term, role, commit=0, **more):
     return {"event": "state", "node": node, "term": term, "role": role, "commit": commit, **more}

@@ -12,6 +12,8 @@ from comitia.checker.conformance.validation import load_validator
 from . import raft_events as events
 from .raft_states import COMMITTED, ELECTED, RESTART, TWO, X, Y, record_states
 
+pytestmark = pytest.mark.slow
+
 MAPPING = (SPECS / "raft" / "RaftGeneral.trace.toml").read_text(encoding="utf-8")
 RIVAL = [("c", {"term": 1, "vote": "c", "role": "candidate"}), *COMMITTED]
 VALUES = (17, None, {"x": [1]}, True, 1.5, "", "y")
@@ -95,7 +97,6 @@ def lenient_judge():
     return Judge("raft/RaftGeneral", waivers={rule: "" for _, rule in BUGS.values()}, order="lines")
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize("name", BUGS)
 def test_a_bug_is_refused_at_once_and_can_be_waived(name, judge, lenient_judge, tmp_path):
     changes, rule = BUGS[name]
@@ -107,6 +108,7 @@ def test_a_bug_is_refused_at_once_and_can_be_waived(name, judge, lenient_judge, 
     assert waived.exit_code == 0 and waived.exercised.waivers[rule].uses == 1, waived.text
 
 
+@pytest.mark.full(but=["leader's snapshot, loaded later", "no role of a candidate", "-1 for no vote", "other roles"])
 @pytest.mark.parametrize("name", HARMLESS)
 def test_a_harmless_state_conforms(name, judge, tmp_path):
     result = judge(record_states(HARMLESS[name], tmp_path / "run.ndjson"))
@@ -172,6 +174,7 @@ def pair(folder, *, dummy=(), start=0, is_early=False, voters=(0, 1), values=VAL
     return folder / "run.ndjson"
 
 
+@pytest.mark.full(only=["convention0"])
 @pytest.mark.parametrize(
     "convention", [{}, {"index_zero": "dummy", "dummy": [{"term": -1}]}, {"index_zero": "entry", "start": -1}]
 )
@@ -206,6 +209,7 @@ def test_the_file_of_one_node_is_pointed_out(judge, tmp_path):
     assert 'run = "folder"' in judge(path).warnings[0].cure
 
 
+@pytest.mark.full(only=["values1-1", "values3-0"])
 @pytest.mark.parametrize(
     ("values", "code"), [([None, {}, {}], 1), ([None, None], 1), (["x", "x"], 0), ([None, None, 1], 0), ([1, 1, 2], 0)]
 )
@@ -255,7 +259,6 @@ def test_a_rule_that_states_cannot_break_is_listed_as_not_tested(judge, tmp_path
     )
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize(
     ("script", "is_tested"),
     [
@@ -301,6 +304,21 @@ SITUATIONS = {
 }
 
 
+@pytest.mark.full(
+    only=[
+        "LeaderChanged",
+        "LeaderReturned",
+        "RivalCandidates",
+        "StaleCandidate",
+        "LongStaleCandidate",
+        "DeposedLeaderAppended",
+        "EntriesOverwritten",
+        "RestartFromSnapshot",
+        "EvenVoters",
+        "ManyVoters",
+        "VotersChanged",
+    ]
+)
 @pytest.mark.parametrize("name", SITUATIONS)
 def test_a_situation_is_reached_by_the_last_event_only(name, lenient_judge, tmp_path):
     script = SITUATIONS[name].rstrip(";")

@@ -14,6 +14,8 @@ from comitia.checker.conformance.spec_lookup import SPECS
 
 from .raft_states import COMMITTED, ELECTED, RESTART, TWO, X, Y, record_states
 
+pytestmark = pytest.mark.slow
+
 STANDS_AGAIN = [*COMMITTED, ("a", {"term": 2, "role": "candidate"})]
 LOADED = {"role": "follower", "snapshot": (2, 1), "log": [], **RESTART}
 THIRD = [*((node, {"log": [X, Y, X]}) for node in "ab"), ("a", {"commit": 3})]
@@ -124,13 +126,24 @@ def judge():
     return Judge("raft/RaftGeneral", is_strict=True, hint_seconds=0, order="lines")
 
 
+@pytest.mark.full(
+    only=[
+        "a candidate that stores entries",
+        "an election that only the disk had",
+        "a state machine on disk",
+        "a snapshot that goes back with its entries",
+        "a commit",
+        "a commit just before stepping down",
+        "the same, when a later term has committed more",
+        "a restart",
+    ]
+)
 @pytest.mark.parametrize("name", CONFORMING)
 def test_a_correct_run_conforms(name, judge, tmp_path):
     result = judge(record_states(CONFORMING[name], tmp_path / "run.ndjson"))
     assert result.exit_code == 0, result.text
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize("name", REFUSED)
 def test_a_wrong_state_is_refused_at_its_line(name, judge, tmp_path):
     changes, event = REFUSED[name]
@@ -185,6 +198,7 @@ def test_a_snapshot_that_goes_back_leaves_no_gap(judge, tmp_path):
     assert "entries are missing" in continued(judge, tmp_path, TWO, lines[0], lines[1] | {"first": 3}).text
 
 
+@pytest.mark.full(but=["loaded1-rules1"])
 @pytest.mark.parametrize(
     ("loaded", "rules"),
     [((1, None, "ab"), []), ((1, None, "a"), ["LoadEntryExactly"]), ((1, None), ["LoadEntryExactly"])],

@@ -19,6 +19,8 @@ from comitia.impl.zab import ZabCore
 
 from .scripts import ELECTION, SILENCE, Script
 
+pytestmark = pytest.mark.slow
+
 READ = [Read("context")]
 
 
@@ -135,7 +137,6 @@ BUGS = {
 """Each variant, whose name starts with its protocol, with its schedule and the action that validation must refuse."""
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize("bug", BUGS)
 def test_validation_refuses_the_faulty_step(bug: str) -> None:
     protocol, (faulty, play, action) = find_protocol(bug.split()[0]), BUGS[bug]

@@ -19,6 +19,8 @@ from ..impl.runtime.crashes import run_crashes
 from ..impl.runtime.faulty import WithFaulty
 from ..impl.runtime.real_faults import check_service
 
+pytestmark = pytest.mark.slow
+
 NAMES = "n1", "n2", "n3", "n4"
 
 
@@ -31,6 +33,7 @@ def merge_and_validate(processes, spec, faulty=()):
     assert result.exit_code == 0, result.output
 
 
+@pytest.mark.full
 @pytest.mark.parametrize("protocol", REGISTERED)
 def test_a_cluster_whose_members_are_killed_conforms(tmp_path, request, protocol):
     cluster = make_cluster(tmp_path, protocol, dict(zip(NAMES[:3], free_addresses(3), strict=True)))
@@ -40,6 +43,7 @@ def test_a_cluster_whose_members_are_killed_conforms(tmp_path, request, protocol
     merge_and_validate(processes, protocol)
 
 
+@pytest.mark.full
 def test_members_are_killed_while_another_attacks(tmp_path, request):
     """Kill and restart the servers of a real cluster while one server is Byzantine, and validate the trace.
 
@@ -64,6 +68,7 @@ def test_members_are_killed_while_another_attacks(tmp_path, request):
         merge_and_validate(processes, protocol, faulty=["n4"])
 
 
+@pytest.mark.full(but=["raft-namespaces-partitions"])
 @pytest.mark.skipif(sys.platform != "linux", reason="needs Linux")
 @pytest.mark.parametrize(
     ("protocol", "faults", "network"),
@@ -76,7 +81,6 @@ def test_members_are_killed_while_another_attacks(tmp_path, request):
         pytest.param("pbft", ALL_KINDS, "namespaces", id="pbft-namespaces"),
     ],
 )
-@pytest.mark.pinned("raft-namespaces-partitions")
 def test_a_service_is_linearizable_and_conforms_under_real_faults(
     protocol, faults, network, tmp_path, monkeypatch, request
 ):

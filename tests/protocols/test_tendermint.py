@@ -11,13 +11,12 @@ from .attacks import assert_all_conform, assert_changes_are_refused, assert_publ
 from .runs import run_seed
 from .support import tendermint_validator
 
-pytestmark = pytest.mark.protocol("tendermint")
+pytestmark = [pytest.mark.slow, pytest.mark.protocol("tendermint")]
 
 RUNS = 100
 ACTIONS = {"StartRound", "SendProposal", "SendPrevote", "SendPrecommit", "LearnPolka", "Decide", "Restart"}
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize("seeds", split_seeds("tendermint", RUNS))
 @pytest.mark.sampled(2)
 def test_under_every_attack_correct_replicas_agree_progress_and_conform(seeds: range) -> None:
@@ -26,6 +25,7 @@ def test_under_every_attack_correct_replicas_agree_progress_and_conform(seeds: r
     assert actions == ACTIONS
 
 
+@pytest.mark.full(but=["CheckProof"])
 @pytest.mark.parametrize("guard", SEEDED_BUGS)
 def test_the_seeds_of_the_published_table_show_the_bug(guard: str) -> None:
     assert_published_seeds_expose("tendermint", guard)
@@ -37,6 +37,7 @@ def test_the_trace_of_a_single_replica_has_its_votes() -> None:
     assert outcome.conforms, outcome.detail
 
 
+@pytest.mark.full
 def test_a_changed_observation_is_refused_where_it_is_made() -> None:
     assert_changes_are_refused(tendermint_validator(), simulate(2, "mixed").trace_lines, 12)
 

@@ -10,7 +10,7 @@ from comitia.checker.targets.catalog import find_target, specs_folder
 from comitia.checker.targets.loading import load_problem
 from comitia.checker.targets.protocol_folders import FOLLOWED_MODULES
 
-pytestmark = pytest.mark.protocol
+pytestmark = [pytest.mark.slow, pytest.mark.protocol]
 
 GUARDS = {
     "raft": (
@@ -65,6 +65,7 @@ def stops_at_a_lemma(monkeypatch):
     monkeypatch.setattr(lemmas, "look_for_harm", lambda failed, _: failed)
 
 
+@pytest.mark.full
 @pytest.mark.parametrize("protocol", GUARDS)
 def test_the_protocol_passes(protocol):
     result = comitia.check(protocol)
@@ -79,11 +80,13 @@ def test_the_protocol_passes(protocol):
     assert str(specs_folder()) not in result.report
 
 
+@pytest.mark.full(but=["raft-NoCommandCommitted"])
 @pytest.mark.parametrize(("protocol", "witness"), WITNESSES.items())
 def test_the_complete_search_decides_something(protocol, witness):
     assert comitia.check(protocol, invariants=[witness], engine="interpreted").violated == witness
 
 
+@pytest.mark.full(but=["paxos-CountVotesOfBallot"])
 @pytest.mark.parametrize(
     ("protocol", "guard"), [(protocol, guard) for protocol, guards in GUARDS.items() for guard in guards.split()]
 )
@@ -92,13 +95,15 @@ def test_a_dropped_guard_is_noticed(protocol, guard, stops_at_a_lemma):
     assert result.verdict in ("invariant", "action")
 
 
-@pytest.mark.pinned(
-    "match-index-never-reset",
-    "one-prepare-too-many",
-    "fast-majority",
-    "epoch-acknowledged-twice",
-    "reports-to-a-rival",
-    "snapshot-of-an-unchosen-slot",
+@pytest.mark.full(
+    but=[
+        "match-index-never-reset",
+        "one-prepare-too-many",
+        "fast-majority",
+        "epoch-acknowledged-twice",
+        "reports-to-a-rival",
+        "snapshot-of-an-unchosen-slot",
+    ]
 )
 @pytest.mark.parametrize(
     ("file", "definition", "old", "new"),
@@ -165,6 +170,7 @@ def test_a_tentative_reply_of_pbft_violates_a_safety_property(tmp_path):
     assert result.violated == "AnswersMatchHistory"
 
 
+@pytest.mark.full(only=["raft", "pbft", "zab"])
 @pytest.mark.parametrize("protocol", GUARDS)
 def test_a_hunt_reads_the_module_that_the_code_follows(protocol):
     target = find_target(f"{protocol}/standard")
@@ -173,6 +179,7 @@ def test_a_hunt_reads_the_module_that_the_code_follows(protocol):
     lemmas.require_defined(target.model, problem)
 
 
+@pytest.mark.full
 @pytest.mark.parametrize(
     ("file", "old", "new", "violated"),
     [
@@ -210,6 +217,7 @@ def test_an_unsafe_edit_is_shown_with_its_harm(file, old, new, violated, tmp_pat
     assert (result.violated, result.lemmas.has_harm) == (violated, True)
 
 
+@pytest.mark.full
 @pytest.mark.parametrize(
     ("old", "new", "size"),
     [

@@ -2,7 +2,11 @@
 
 import json
 
+import pytest
+
 from ..support import run
+
+pytestmark = pytest.mark.full
 
 
 def test_the_primary_sends_two_rival_proposals(tmp_path):

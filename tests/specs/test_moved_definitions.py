@@ -7,6 +7,8 @@ from click.testing import CliRunner
 from comitia.checker.commands.cli import main
 from comitia.checker.targets.catalog import specs_folder
 
+pytestmark = pytest.mark.slow
+
 
 def run(command, folder, protocol, text, *options):
     (folder / "Mine.tla").write_text(f"---- MODULE Mine ----\n{text}\n====\n")
@@ -27,7 +29,6 @@ def test_a_lone_copy_gets_no_definition_that_it_lacks(tmp_path):
     assert result.exit_code == 150 and re.search(r"\.tla:\d+:\d+", result.output) and "Quorums" in result.output
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize(
     "text", ["EXTENDS Paxos\nElectionQuorums == {}", "EXTENDS Paxos\nINSTANCE Other", "EXTENDS Paxos, Other"]
 )

@@ -10,6 +10,8 @@ from comitia.checker.api import Request, run_check
 from comitia.checker.results.check_result import Verdict
 from comitia.checker.targets.catalog import Settings, find_target
 
+pytestmark = pytest.mark.full
+
 
 @pytest.mark.parametrize("rule", ["c[1] <= b[1]", "o.view <= m.view"], ids=["NEW-VIEW", "VIEW-CHANGE"])
 def test_replicas_disagree_if_the_lowest_view_wins(rule: str, tmp_path: Path) -> None:

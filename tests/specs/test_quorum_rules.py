@@ -1,9 +1,12 @@
 """One edit of a quorum rule reaches each module of Raft, and models and mappings can still name `IsQuorum`."""
 
 import comitia
+import pytest
 from comitia.checker.conformance.batch import Judge
 from comitia.checker.conformance.spec_lookup import SPECS
 from comitia.impl.raft import RaftCore
+
+pytestmark = pytest.mark.slow
 
 PROBE = """---- MODULE Probe ----
 EXTENDS RaftExtended
@@ -45,6 +48,7 @@ def test_a_model_that_replaces_is_quorum_changes_both_rules(tmp_path):
     assert holds(tmp_path, ["SufficeToElect(1, {})", "SufficeToCommit(1, {})"], "IsQuorum <- Anybody")
 
 
+@pytest.mark.full
 def test_a_report_names_is_quorum_and_a_mapping_waives_it(tmp_path):
     class TwoElect(RaftCore):
         def _is_election_quorum(self, voters, servers):

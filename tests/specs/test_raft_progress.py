@@ -6,7 +6,7 @@ import comitia
 import pytest
 from comitia.checker.targets.catalog import specs_folder
 
-pytestmark = pytest.mark.protocol("raft")
+pytestmark = [pytest.mark.slow, pytest.mark.protocol("raft")]
 
 ELECTION = "ElectionQuorumRule(voters, Q, isMajority) == isMajority"
 COMMIT = "CommitQuorumRule(voters, Q, isMajority) == isMajority"
@@ -27,6 +27,7 @@ def edited_copy(tmp_path, edits):
     return folder
 
 
+@pytest.mark.full(but=["edits0-ElectedInTime"])
 @pytest.mark.parametrize(
     ("edits", "violated"),
     [(REFUSES_EQUAL_LOG, "ElectedInTime"), (NEVER_BACKS_UP, "CommittedInTime"), (DISABLED_HANDLER, "Progress")],
@@ -41,6 +42,7 @@ def test_the_model_connects_more_servers_for_a_larger_quorum(tmp_path):
     assert result.passed and not result.untested, result.report
 
 
+@pytest.mark.full
 def test_a_stall_breaks_the_proof(tmp_path):
     result = comitia.prove_inductive(
         f"{edited_copy(tmp_path, NEVER_BACKS_UP)}/progress-any-size", lemmas=["ProbesOnTime"]
@@ -50,6 +52,7 @@ def test_a_stall_breaks_the_proof(tmp_path):
     }
 
 
+@pytest.mark.full
 def test_the_proof_holds_for_flexible_quorums(tmp_path):
     result = comitia.prove_inductive(f"{edited_copy(tmp_path, FLEXIBLE)}/progress-any-size")
     assert (result.verdict, result.warnings) == ("proved", ()), result.report

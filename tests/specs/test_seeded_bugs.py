@@ -12,6 +12,8 @@ from comitia.checker.targets import seeded_bugs as seeded
 from comitia.checker.targets.catalog import CatalogModel, catalog, find_target, specs_folder
 from comitia.checker.targets.loading import load_problem
 
+pytestmark = pytest.mark.slow
+
 PROTOCOLS = sorted({model.protocol for model in catalog()})
 
 

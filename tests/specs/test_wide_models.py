@@ -5,7 +5,7 @@ from click.testing import CliRunner
 from comitia.checker.commands.cli import main
 from comitia.checker.targets.catalog import catalog
 
-pytestmark = [pytest.mark.protocol, pytest.mark.usefixtures("compiler")]
+pytestmark = [pytest.mark.full, pytest.mark.protocol, pytest.mark.usefixtures("compiler")]
 
 
 @pytest.mark.parametrize("name", [model.name for model in catalog() if "/wide" in model.name])

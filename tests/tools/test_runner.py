@@ -4,6 +4,8 @@ import pytest
 
 from .runner import Log, read_log
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.mark.parametrize("workers", [0, 2])
 def test_only_the_missing_cases_run_after_an_interruption(tmp_path, workers):

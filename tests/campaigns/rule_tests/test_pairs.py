@@ -11,6 +11,8 @@ from ...tools.runner import ROOT
 from .measurement import PROTOCOLS, Run, broken_rule, reached, record, run_of, validate
 from .pairs import UNREACHABLE
 
+pytestmark = pytest.mark.slow
+
 PAIRS = {
     f"{name} {pair.rule}: {pair.bug}": (name, pair) for name, protocol in PROTOCOLS.items() for pair in protocol.pairs
 }
@@ -35,20 +37,17 @@ def test_each_rule_and_each_of_its_situations_has_a_bug(name):
     assert {rule for rule, _ in claims} == documented_rules(name)
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize(("name", "count"), [("raft", 23), ("pbft", 9)])
 def test_requiring_all_demands_no_more_situations_than_in_earlier_releases(name, count):
     situations = read_mapping(mapping_beside(PROTOCOLS[name].module)).situations
     assert sum(not situation.is_optional for situation in situations) == count
 
 
-@pytest.mark.pinned
 def test_pbft_counts_are_not_tested_without_the_senders():
     exercised = validate("pbft", record(Run("pbft", "events", None, 60))).exercised
     assert exercised.counts["CommitsOneShort"] and "DecideOnQuorum" in exercised.untested
 
 
-@pytest.mark.pinned
 def test_a_constant_hash_does_not_test_the_states():
     text = record(Run("pbft", "events", None, 0))
     constant = re.sub(r'"state": "[^"]*"', '"state": ""', text)
@@ -56,7 +55,6 @@ def test_a_constant_hash_does_not_test_the_states():
     assert "SameState" in validate("pbft", constant).exercised.untested
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize(
     "run", [Run("pbft", "evidence", None, 50), Run("raft", "states", None, 4)], ids=["pbft", "raft"]
 )
@@ -77,6 +75,7 @@ def test_shared_conjuncts_change_no_count(run, tmp_path, monkeypatch):
     assert sum(map(bool, shared.values())) > 10
 
 
+@pytest.mark.full(but=["raft BootstrapOnce: a restart bootstraps again"])
 @pytest.mark.long
 @pytest.mark.parametrize("title", PAIRS)
 def test_a_seed_reaches_the_situation_and_its_bug_breaks_the_rule(title):

@@ -8,7 +8,7 @@ from ...imports import ROOT
 from ...plugins.tiers import TIER
 from .sources import FAULTS, exempt_paths, read_faults, trusted_files
 
-pytestmark = pytest.mark.pinned
+pytestmark = pytest.mark.slow
 
 
 def test_each_exempt_path_exists():

@@ -20,6 +20,8 @@ from comitia.checker.targets.loading import load_problem
 
 from ...differential.generator.specs import generate
 
+pytestmark = pytest.mark.slow
+
 DEFINITIONS = r"""EXTENDS Naturals
 VARIABLE x
 Init == x = 0
@@ -80,6 +82,7 @@ def require_same_steps(program):
         states += [after for after in dict(steps) if after not in states][: MAX_STATES - len(states)]
 
 
+@pytest.mark.full(after=7)
 @pytest.mark.parametrize("relation", NAMES)
 def test_every_tool_has_the_names_of_the_search(tmp_path, relation):
     path, names = model(tmp_path, relation), NAMES[relation].split()
@@ -92,6 +95,7 @@ def test_every_tool_has_the_names_of_the_search(tmp_path, relation):
         assert list(dict.fromkeys(one.name for one in explained)) == names
 
 
+@pytest.mark.full(only=["Some(Set)-Some"])
 @pytest.mark.parametrize(
     ("relation", "action"), [("Some(Set)", "Some"), ("Some(LAMBDA n : Set(n))", "Set"), ("<<Move(1)>>_x", "Set")]
 )
@@ -100,6 +104,7 @@ def test_why_finds_the_guards_of_a_passed_or_subscripted_action(tmp_path, relati
         assert guards(program, action, [(1,)])[0].span.text == "x # n"
 
 
+@pytest.mark.full(only=["0", "4", "8"])
 @pytest.mark.sampled(20)
 @pytest.mark.parametrize("seed", range(200))
 def test_the_actions_of_a_generated_spec_have_the_steps_and_labels_of_next(tmp_path, seed):

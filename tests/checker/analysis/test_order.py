@@ -17,6 +17,8 @@ from comitia.model.semantics import ir
 from ...differential.generator.specs import generate
 from ..interpreted.support import problem_of
 
+pytestmark = pytest.mark.slow
+
 RECURSIONS = r"""EXTENDS Integers, TLC
 VARIABLES x, y
 RECURSIVE Even(_, _), Odd(_, _), Outer(_), Branch(_, _), Twin(_, _)
@@ -67,12 +69,10 @@ def assert_equal_in_any_order(problem, order_count):
             assert answer(program, subject) == expected[subject], (seed, subject)
 
 
-@pytest.mark.pinned
 def test_lets_and_recursions(tmp_path):
     assert_equal_in_any_order(problem_of(tmp_path, RECURSIONS, "SPECIFICATION Spec"), 20)
 
 
-@pytest.mark.pinned
 def test_a_name_of_a_let_has_the_free_names_of_its_body_before_the_let_is_analysed(tmp_path):
     problem = problem_of(tmp_path, RECURSIONS, "SPECIFICATION Spec")
     step = problem.module.definitions["Step"]

@@ -14,6 +14,8 @@ from comitia.impl.runtime import CommandFailed, Context, command, query
 
 from ...campaigns.cluster_scripts import events_of
 
+pytestmark = pytest.mark.slow
+
 
 def cluster_of(protocol, *arguments, **options):
     return Cluster(protocol, "abcd" if protocol in BYZANTINE else "abc", *arguments, **options)
@@ -33,6 +35,7 @@ class Sum:
         self.total = int(state)
 
 
+@pytest.mark.full(but=["zab", "tendermint"])
 @pytest.mark.parametrize("protocol", PROTOCOLS)
 def test_a_write_outlives_its_leader_whatever_the_names(protocol):
     cluster = Cluster(protocol, ["node-1", "2", "log", "f"])
@@ -48,6 +51,7 @@ def test_a_write_outlives_its_leader_whatever_the_names(protocol):
     assert all(len(repr(core)) < 120 and " at 0x" not in repr(core) for core in cluster.cores.values())
 
 
+@pytest.mark.full(but=["0-multipaxos", "0-pbft"])
 @pytest.mark.parametrize("protocol", PROTOCOLS)
 @pytest.mark.parametrize("seed", [0, 5])
 def test_a_random_script_conforms(protocol, seed):
@@ -137,6 +141,7 @@ class Bank:
         return self.balances.get(account, 0)
 
 
+@pytest.mark.full
 @pytest.mark.parametrize("protocol", ["raft", "pbft"])
 def test_a_class_with_commands_is_called_by_its_methods_and_its_states_are_compared(protocol):
     cluster = cluster_of(protocol, Bank)
@@ -185,6 +190,7 @@ def test_single_messages_are_delivered_late_or_twice():
     assert len(cluster.drop(source="b", kind="Prepare")) == 3
 
 
+@pytest.mark.full
 @pytest.mark.parametrize("config", [None, raft.Config.service()])
 def test_raft_grows_from_one_member_with_snapshots_and_reads(config):
     cluster = Cluster("raft", "a", config=config)
@@ -225,7 +231,6 @@ def test_a_state_machine_that_is_not_deterministic_fails():
     assert "<b>" not in result.page + result._repr_html_()
 
 
-@pytest.mark.pinned
 def test_a_snapshot_that_loses_state_fails():
     class Forgetful(Sum):
         state_digest = Sum.save
@@ -245,7 +250,6 @@ def test_a_snapshot_that_loses_state_fails():
     assert "after command 1, the state digest" in cluster.validate().report
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize(("protocol", "view"), [("raft", "answer to b''"), ("pbft", "checkpoint")])
 def test_a_load_that_forgets_fails_although_all_results_are_equal(protocol, view):
     class Forgetful(Sum):
@@ -273,7 +277,6 @@ def test_a_load_that_forgets_fails_although_all_results_are_equal(protocol, view
     assert f"the {view} was" in cluster.validate().report
 
 
-@pytest.mark.pinned
 def test_a_core_that_skips_a_command_fails_although_its_trace_conforms(tmp_path):
     class Skipping(raft.RaftCore):
         def handle(self, inputs):
@@ -302,6 +305,9 @@ def test_a_pbft_core_that_changes_its_state_without_a_step_fails():
     assert result.verdict == "does not conform" and "view[b]" in result.report
 
 
+@pytest.mark.full(
+    but=["tendermint-TendermintCore-_is_commit-<lambda>-Precommit", "hotstuff-HotStuffCore-_is_enough-<lambda>-Vote"]
+)
 @pytest.mark.parametrize(
     ("protocol", "core", "method", "rule", "finding"),
     [
@@ -335,6 +341,7 @@ def test_a_replica_that_follows_a_single_view_change_fails():
     assert "a joined the change to view 1 after 1 of" in cluster.validate().report
 
 
+@pytest.mark.full
 def test_a_wrong_entry_before_the_last_is_refused_at_its_step():
     class NeverTruncates(raft.RaftCore):
         def _truncation_point(self, request):
@@ -350,7 +357,6 @@ def test_a_wrong_entry_before_the_last_is_refused_at_its_step():
     assert "HandleAppendRequest by a" in report and "deterministic" not in report
 
 
-@pytest.mark.pinned
 def test_a_lost_disk_fails_and_so_does_a_run_without_steps():
     cluster = cluster_of("pbft")
     assert not cluster.validate()

@@ -9,6 +9,8 @@ import time
 import pytest
 from comitia import Cluster
 
+pytestmark = pytest.mark.slow
+
 
 class Jobs:
     def __init__(self):
@@ -121,12 +123,12 @@ def validate(machine):
     return result
 
 
+@pytest.mark.full(only=["Digested"])
 @pytest.mark.parametrize("machine", [Jobs, Digested, Sorted])
 def test_equal_bytes_or_an_equal_digest_pass(machine):
     assert validate(machine)
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize(
     ("machine", "words"),
     [

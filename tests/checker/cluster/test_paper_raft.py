@@ -4,7 +4,10 @@ import pytest
 from comitia import Cluster, NoProgress
 from comitia.impl.raft import Config, PaperRaft, Proposal, RaftCore, Read, Tick
 
+pytestmark = pytest.mark.slow
 
+
+@pytest.mark.full
 def test_commands_survive_a_partition_and_restarts():
     cluster = Cluster("raft", "abc", core=PaperRaft)
     cluster.elect("a")

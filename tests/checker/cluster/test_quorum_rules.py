@@ -24,6 +24,7 @@ class FewCommits(PbftCore):
         return 5
 
 
+@pytest.mark.slow
 def test_a_commit_quorum_keeps_its_leader_and_serves_but_does_not_elect():
     cluster = Cluster("raft", "abcd", core=HalfCommits, config=Config.service())
     cluster.elect("a")
@@ -61,6 +62,7 @@ def test_a_joint_membership_applies_the_rule_to_each_group():
     assert not replacing.can_commit("ab")
 
 
+@pytest.mark.slow
 def test_a_new_view_needs_the_view_change_quorum():
     cluster = Cluster("pbft", "abcdef", core=FewCommits)
     cluster.execute(b"x")

@@ -15,6 +15,8 @@ from comitia.checker.conformance.spec_lookup import SPECS
 
 from ...support import worded
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.fixture
 def generated(monkeypatch):
@@ -41,6 +43,7 @@ def _without_times(result):
     )
 
 
+@pytest.mark.full(but=["pbft"])
 @pytest.mark.parametrize("protocol", ["raft", "pbft"])
 def test_clusters_with_other_commands_share_their_code(protocol, generated, monkeypatch):
     assert _cluster(protocol, b"x").validate()
@@ -53,7 +56,6 @@ def test_clusters_with_other_commands_share_their_code(protocol, generated, monk
     assert len(generated) == 2
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize(("protocol", "constant"), [("raft", "Value"), ("pbft", "Operation")])
 def test_a_command_that_no_client_gave_is_refused(protocol, constant, monkeypatch):
     cluster = _cluster(protocol, b"x")
@@ -63,7 +65,6 @@ def test_a_command_that_no_client_gave_is_refused(protocol, constant, monkeypatc
     assert cluster.validate().verdict == "does not conform"
 
 
-@pytest.mark.pinned
 def test_a_users_mapping_is_read_again(tmp_path):
     _cluster("raft", b"x").write_trace(tmp_path / "run.ndjson")
     mapping = tmp_path / "own.toml"
@@ -74,7 +75,6 @@ def test_a_users_mapping_is_read_again(tmp_path):
     assert not comitia.validate(tmp_path / "run.ndjson", "raft", mapping=mapping)
 
 
-@pytest.mark.pinned
 def test_a_users_module_is_read_again(tmp_path):
     (tmp_path / "run.ndjson").write_text('{"event": "step"}\n')
     (tmp_path / "Own.trace.toml").write_text('unobserved = ["x"]\n[log]\norder = "file"\n[events]\nstep = "Step"\n')
@@ -86,6 +86,7 @@ def test_a_users_module_is_read_again(tmp_path):
     assert verdicts == ["conforms", "does not conform"]
 
 
+@pytest.mark.full
 def test_other_settings_and_an_interrupt_get_a_new_validator(tmp_path, generated, monkeypatch):
     path = tmp_path / "run.ndjson"
     _cluster("raft", b"x").write_trace(path)
@@ -101,7 +102,6 @@ def test_other_settings_and_an_interrupt_get_a_new_validator(tmp_path, generated
     assert comitia.validate(path, "raft") and len(generated) == 3
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize(
     "settings",
     [{"waivers": {"IsQuorum": "known"}}, {"max_steps": 5}, {"hint_seconds": 0}, {"constants": ("Lossy=TRUE",)}],

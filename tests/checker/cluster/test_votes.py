@@ -7,7 +7,7 @@ from comitia.impl.multipaxos import MultiPaxosCore
 from comitia.impl.paxos import PaxosCore
 from comitia.impl.zab import ZabCore
 
-pytestmark = pytest.mark.pinned
+pytestmark = pytest.mark.slow
 CORES = {"paxos": PaxosCore, "multipaxos": MultiPaxosCore, "zab": ZabCore}
 
 

@@ -4,6 +4,8 @@ import pytest
 
 from .support import action_cases, assert_same, compiled, interpreted, lines, plain
 
+pytestmark = pytest.mark.slow
+
 DEFINITIONS = r"""VARIABLES f, s, y
 Init == y \in 1..2 /\ f = <<y, 0, 1>> /\ s = {y}
 Number == y
@@ -117,7 +119,6 @@ def choices(conditions, variable, values, others):
             yield rf"\E z \in {values} : ({condition.replace('$', 'z')}) /\ {variable}' = z /\ UNCHANGED {others}"
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize("run", [interpreted, compiled])
 def test_pruned_choices(run, tmp_path, monkeypatch, request):
     if run is compiled:

@@ -4,6 +4,8 @@ import pytest
 
 from .support import assert_same, compiled, expectations, expression_cases, interpreted, lower_thresholds, plain
 
+pytestmark = pytest.mark.slow
+
 DEFINITIONS = r"""
 Bad == 1 \div (n - n)
 Ignore(u, v) == u
@@ -149,7 +151,6 @@ def reference(cases):
     return plain(cases)
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize("thresholds", ["usual", "low"])
 @pytest.mark.parametrize("run", [interpreted, compiled])
 def test_values_and_effects_of_expressions(cases, reference, run, thresholds, monkeypatch, request):

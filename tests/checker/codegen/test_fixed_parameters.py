@@ -7,7 +7,7 @@ from comitia.checker.codegen import fixed_parameters
 
 from ..interpreted.support import check
 
-pytestmark = pytest.mark.pinned
+pytestmark = pytest.mark.slow
 
 DEPTH = 2
 ARGUMENTS = ("p", "q", "p + 1")

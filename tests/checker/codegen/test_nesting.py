@@ -10,6 +10,8 @@ from comitia.checker.results.check_result import CheckResult, Verdict
 from comitia.checker.targets.catalog import find_target
 from comitia.model.diagnostics import SpecError, UnsupportedError
 
+pytestmark = pytest.mark.slow
+
 OPERANDS = 250
 LEVELS = 120
 """A nesting depth that exceeds the limits of CPython's parser, for brackets and for blocks."""
@@ -85,6 +87,7 @@ def verdict_and_counts(result: CheckResult) -> tuple[Verdict, int, int, int]:
     return result.verdict, stats.generated, stats.distinct, stats.depth
 
 
+@pytest.mark.full(but=["sum", "one quantifier", "sets", "negation", "application", "records", "brackets"])
 @pytest.mark.parametrize("expression", EXPRESSIONS.values(), ids=list(EXPRESSIONS))
 def test_an_expression_is_interpreted(expression: str, tmp_path: Path) -> None:
     assert verdict_and_counts(check(tmp_path, "interpreted", expression)) == (Verdict.PASS, 4, 4, 4)
@@ -92,17 +95,20 @@ def test_an_expression_is_interpreted(expression: str, tmp_path: Path) -> None:
     assert verdict_and_counts(denied) == (Verdict.INVARIANT, 3, 3, 3)
 
 
+@pytest.mark.full
 @pytest.mark.usefixtures("compiler")
 def test_expressions_are_compiled(tmp_path: Path) -> None:
     every = "\n".join(f"  /\\ {EXPRESSIONS[name]}" for name in COMPILED)
     assert verdict_and_counts(check(tmp_path, "compiled", f"\n{every}")) == (Verdict.PASS, 4, 4, 4)
 
 
+@pytest.mark.full(only=["IF", "conditions"])
 @pytest.mark.parametrize("action", ACTIONS.values(), ids=list(ACTIONS))
 def test_an_action_is_interpreted(action: str, tmp_path: Path) -> None:
     assert verdict_and_counts(check(tmp_path, "interpreted", "TRUE", action))[0] is Verdict.PASS
 
 
+@pytest.mark.full
 @pytest.mark.usefixtures("compiler")
 def test_actions_are_compiled(tmp_path: Path) -> None:
     every = "\n".join(f"  \\/ {action}" for action in ACTIONS.values())
@@ -119,6 +125,7 @@ def test_a_deeply_nested_error_has_a_location(tmp_path: Path) -> None:
     assert error.span.text == 'a0 + "one"'
 
 
+@pytest.mark.full
 def test_a_long_chain_of_definitions(tmp_path: Path) -> None:
     def chained(length: int) -> CheckResult:
         chain = "\n".join(f"D{i} == D{i - 1} + 1" for i in range(1, length))

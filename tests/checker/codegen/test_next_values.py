@@ -14,6 +14,8 @@ from comitia.checker.results.check_result import Verdict
 
 from ..interpreted.support import problem_of
 
+pytestmark = pytest.mark.slow
+
 LONG = " /\\ ".join(f"x + {i} > x - 1" for i in range(20))
 """A formula that is too large for the code generators to inline."""
 
@@ -25,7 +27,6 @@ def count_states(folder: Path, engine, body: str) -> tuple[int, int, int]:
     return result.stats.generated, result.stats.distinct, result.stats.depth
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize(
     ("body", "expected"),
     [
@@ -69,6 +70,7 @@ Next == \E d \in 1..2 : LET E == y' > 0 IN
     assert count_states(tmp_path, engine, body) == (18, 11, 3)
 
 
+@pytest.mark.full(after=12)
 @pytest.mark.parametrize(
     ("guard", "generated"),
     [

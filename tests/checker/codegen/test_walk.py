@@ -21,6 +21,8 @@ from .support import (
     plain,
 )
 
+pytestmark = pytest.mark.slow
+
 DEFINITIONS = r"""VARIABLES x, y
 Init == x \in {k \in 0..3 : k > 0} /\ y \in 1..3
 Number == 10 * x + y
@@ -238,7 +240,6 @@ def reference(cases):
     return plain(cases)
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize("thresholds", ["usual", "low"])
 @pytest.mark.parametrize("run", [interpreted, compiled])
 def test_successors_of_actions(cases, reference, run, thresholds, monkeypatch, request):
@@ -290,12 +291,12 @@ def steps_of(folder, actions, frame):
     return steps
 
 
-@pytest.mark.pinned
 def test_an_action_generates_the_steps_on_which_it_is_true(tmp_path):
     steps_of(tmp_path, [*ACTIONS], r"z' = 7 /\ ($)")
     steps_of(tmp_path, UNCOMPOSED, r"($) /\ z' = 7")
 
 
+@pytest.mark.full(but=["2"])
 @pytest.mark.parametrize("seed", range(3))
 def test_combined_actions(tmp_path, seed, monkeypatch):
     if seed:
@@ -325,7 +326,6 @@ def test_initial_states(tmp_path, formula, count):
     assert (result.verdict, result.stats.distinct) == ("pass", count)
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize(
     ("use", "refused", "accepted"),
     [("ENABLED A", "x' = 3", "x = 1"), (r"A \cdot TRUE", "x' = 3", None), ("(ENABLED A)'", "x = 1", "TRUE")],
@@ -345,7 +345,6 @@ Next == x = 1 /\ x' = 2 /\ {call.replace("$", argument)}"""
     assert accepted is None or checked(accepted).stats.distinct == 2
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize(
     ("formula", "is_refused"),
     [
@@ -368,7 +367,6 @@ Next == x = 1 /\ {formula}"""
     assert isinstance(result.error, UnsupportedError) if is_refused else result.stats.distinct == 2
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize(
     ("formula", "is_refused"),
     [

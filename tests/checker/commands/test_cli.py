@@ -19,6 +19,8 @@ from comitia.model.diagnostics import InputError
 
 from ...support import run
 
+pytestmark = pytest.mark.slow
+
 COMMAND = [sys.executable, "-c", "import sys; from comitia.checker.start import main; sys.argv[0] = 'comitia'; main()"]
 
 COUNTER = """---- MODULE Counter ----
@@ -303,6 +305,7 @@ def test_help_and_version() -> None:
     assert run("--version").stdout.startswith("comitia, version ")
 
 
+@pytest.mark.full
 def test_the_tlc_command_compares_both_checkers(folder: Path) -> None:
     result = run("tlc", "Counter.tla")
     if "not installed" in result.stderr:

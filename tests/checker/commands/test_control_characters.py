@@ -9,6 +9,8 @@ import pytest
 from click.testing import CliRunner
 from comitia.checker.commands.cli import main
 
+pytestmark = pytest.mark.slow
+
 RED = "\x1b[31m\x07\x9b"
 MODULE = f"""---- MODULE M ----
 EXTENDS TLC, TLCExt

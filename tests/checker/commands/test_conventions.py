@@ -14,6 +14,8 @@ from comitia.checker.targets.code_models import code_models
 
 from ..interpreted.models import write_model
 
+pytestmark = pytest.mark.slow
+
 SYNONYMS = {"--runs", "--sample", "--limit", "--output", "--traces", "--length", "--budget"}
 """Other words for `--count`, `--out`, `--depth` and `--max-states`."""
 COMPANIONS = {"--config": {"--spec", "--library", "--constant"}, "--junit": {"--github", "--json"}}

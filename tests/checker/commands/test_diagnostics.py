@@ -19,6 +19,8 @@ from comitia.model.syntax import lalr
 from ...archive import Archive, read_archive
 from ...differential.tlc_exit_codes import tlc_exit_code
 
+pytestmark = pytest.mark.slow
+
 FOLDER = Path(__file__).parents[2] / "testdata" / "diagnostics"
 CASES = sorted(FOLDER.rglob("*.txt"))
 MIN_CASES = 150
@@ -55,6 +57,7 @@ def without_pointer(text: str) -> str:
     return text.replace(f"\n  hint:     {NOTATION_HINT}", "")
 
 
+@pytest.mark.full(after=573)
 @every_case
 def test_the_message(path: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, regenerate: bool) -> None:
     case = read_archive(path)

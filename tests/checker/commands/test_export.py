@@ -15,6 +15,8 @@ from comitia.model.structs import replace
 
 from ...archive import read_archive
 
+pytestmark = pytest.mark.slow
+
 CASES = sorted((Path(__file__).parents[2] / "testdata" / "export").glob("*.txt"))
 OUTPUT = "out/"
 

@@ -15,6 +15,8 @@ from comitia.checker.runs.compiled import CompiledEngine
 from ...support import run
 from ..interpreted.models import write_model
 
+pytestmark = pytest.mark.slow
+
 START = "import sys; from comitia.checker.start import main; sys.argv[0] = 'comitia'; main()"
 LITTLE_MEMORY = f"""
 import resource
@@ -44,6 +46,7 @@ def folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     return tmp_path
 
 
+@pytest.mark.full
 @pytest.mark.skipif(sys.platform != "linux", reason="the memory of a process is told in another way")
 def test_running_out_of_memory_still_reports_statistics(folder: Path) -> None:
     write_model(folder, "INIT Init NEXT Next", MANY)

@@ -26,6 +26,8 @@ from comitia.model.syntax.words import KEYWORDS as RESERVED
 
 from ...archive import read_archive
 
+pytestmark = pytest.mark.slow
+
 TESTDATA = Path(__file__).parents[2] / "testdata"
 SEEDS = range(6)
 SECONDS_PER_MUTANT = 1.0
@@ -185,6 +187,7 @@ def error_of(target: Target) -> SpecError | None:
         return error
 
 
+@pytest.mark.full
 @pytest.mark.sampled(6)
 @pytest.mark.parametrize("seed", SEEDS)
 def test_a_mutant_gives_a_verdict_or_an_error_message(seed: int, tmp_path: Path, mutants: int) -> None:

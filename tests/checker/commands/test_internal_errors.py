@@ -11,6 +11,8 @@ from comitia.checker.commands.cli import main
 from comitia.checker.interpreted.program import Program
 from comitia.model.diagnostics import TRACEBACK_VARIABLE
 
+pytestmark = pytest.mark.slow
+
 FOLDER = Path(__file__).parents[2] / "testdata" / "verdicts"
 SPEC = str(FOLDER / "GuardBeforeField.tla")
 COMMANDS = [

@@ -15,6 +15,8 @@ from comitia.checker.results.check_result import CheckResult, Stats, Verdict
 from comitia.checker.targets.catalog import catalog, find_target
 from comitia.model.diagnostics import InputError
 
+pytestmark = pytest.mark.slow
+
 START = "<!-- kills: specification -->"
 TEXT = f"before\n{START}\nold\n{END}\nafter\n"
 QUICK = "pbft/core-without-same-digest"

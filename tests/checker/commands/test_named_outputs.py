@@ -10,6 +10,8 @@ import pytest
 from comitia import Cluster
 from comitia.impl.runtime.cluster import create_cluster
 
+pytestmark = pytest.mark.slow
+
 MODULE = b"""---- MODULE M ----
 EXTENDS TLC \\* J\xfcrg
 VARIABLE x

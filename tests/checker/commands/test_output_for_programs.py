@@ -11,6 +11,8 @@ from comitia.checker.report.ci import workflow_commands
 from comitia.checker.results.outcome import Outcome
 from comitia.model.diagnostics import render
 
+pytestmark = pytest.mark.slow
+
 SHOP = r"""---- MODULE Shop ----
 EXTENDS Naturals, Sequences, TLC
 CONSTANT ann

@@ -10,6 +10,8 @@ import pytest
 from click.testing import CliRunner
 from comitia.checker.commands.cli import main
 
+pytestmark = pytest.mark.slow
+
 COUNTER = r"""---- MODULE Counter ----
 EXTENDS Naturals, TLC
 CONSTANT N

@@ -17,6 +17,8 @@ from comitia.checker.commands.cli import main
 
 from ..interpreted.models import COUNTER, COUNTER_CONFIG, write_model
 
+pytestmark = pytest.mark.slow
+
 COMMAND = [sys.executable, "-c", "import sys; from comitia.checker.start import main; sys.argv[0] = 'comitia'; main()"]
 LARGE = """---- MODULE Large ----
 EXTENDS Integers
@@ -261,6 +263,7 @@ def test_a_limit_can_be_raised(folder: Path) -> None:
     assert {**whole, "seconds": 0} == {**resumed, "seconds": 0}
 
 
+@pytest.mark.full
 def test_an_interrupted_check_is_resumed(folder: Path) -> None:
     """The test sends the interrupt once the progress line shows that the search has started."""
     write_model(folder, LARGE_CONFIG, LARGE)

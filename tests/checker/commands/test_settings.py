@@ -10,6 +10,8 @@ from click.testing import CliRunner, Result
 from comitia.checker.commands.cli import main
 from comitia.checker.commands.variants import combinations, values_of
 
+pytestmark = pytest.mark.slow
+
 MODULE = """---- MODULE Tank ----
 EXTENDS Naturals
 CONSTANTS Room, Kinds, Start(_)
@@ -121,7 +123,6 @@ def test_a_sweep_over_constants(tank: str, tmp_path: Path) -> None:
     assert len(run(*sweep, "--until", "violated").stdout.splitlines()) == 4
 
 
-@pytest.mark.pinned
 def test_all_reports_fail_if_a_sweep_misses_its_violation(tank: str, tmp_path: Path) -> None:
     junit = tmp_path / "junit.xml"
     options = "--engine=interpreted", "--until=violated", "--json=-", f"--junit={junit}"

@@ -9,9 +9,12 @@ import sys
 
 import pytest
 
+pytestmark = pytest.mark.slow
+
 MODULE = "---- MODULE M ----\nVARIABLE x\nInit == x = 0\nNext == x' = 1\nZero == x = 0\n====\n"
 
 
+@pytest.mark.full(but=["descriptor"])
 @pytest.mark.parametrize("redirection", ["", ">&-"], ids=["pipe", "descriptor"])
 def test_a_closed_output_keeps_the_report_and_the_exit_code(tmp_path, redirection):
     (tmp_path / "M.tla").write_text(MODULE)

@@ -12,6 +12,8 @@ from comitia.model.diagnostics import InputError
 
 from ...differential import tlc_constants
 
+pytestmark = pytest.mark.slow
+
 COUNTER = """---- MODULE Counter ----
 EXTENDS Integers, TLC
 VARIABLES x, y
@@ -46,6 +48,7 @@ def run(folder: Path, config: str) -> tlc.TlcResult:
     return tlc.run_tlc(folder / "Counter.tla", folder / "Counter.cfg", timeout_seconds=60)
 
 
+@pytest.mark.full
 def test_a_run_gives_counts_and_leaves_no_files(tmp_path: Path) -> None:
     result = run(tmp_path, "CHECK_DEADLOCK FALSE ALIAS Shown POSTCONDITION ReachesDepth")
     assert (result.verdict, result.exit_code, result.message) == (Verdict.PASS, 0, "")
@@ -53,6 +56,7 @@ def test_a_run_gives_counts_and_leaves_no_files(tmp_path: Path) -> None:
     assert sorted(os.listdir(tmp_path)) == ["Counter.cfg", "Counter.tla"]
 
 
+@pytest.mark.full(but=["INVARIANT Absent-error-None-0"])
 @pytest.mark.parametrize(
     ("config", "verdict", "violated", "states"),
     [
@@ -87,6 +91,7 @@ def test_a_temporal_property_that_a_finite_behaviour_violates() -> None:
     assert (result.verdict, result.violated) == (Verdict.PROPERTY, "Once")
 
 
+@pytest.mark.full
 def test_the_states_of_a_counterexample(tmp_path: Path) -> None:
     result = run(tmp_path, "INVARIANT Small")
     assert result.states == (
@@ -96,6 +101,7 @@ def test_the_states_of_a_counterexample(tmp_path: Path) -> None:
     )
 
 
+@pytest.mark.full
 def test_constant_expressions_fail_one_by_one() -> None:
     printed = tlc_constants.evaluate_constants(
         [

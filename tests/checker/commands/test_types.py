@@ -9,6 +9,8 @@ import pytest
 from click.testing import CliRunner
 from comitia.checker.commands.cli import main
 
+pytestmark = pytest.mark.slow
+
 MODULE = """---- MODULE Votes ----
 EXTENDS Naturals
 CONSTANTS Server, Nil

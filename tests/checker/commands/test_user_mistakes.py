@@ -5,6 +5,8 @@ import pytest
 from click.testing import CliRunner
 from comitia.checker.commands.cli import main
 
+pytestmark = pytest.mark.slow
+
 COUNTER = """---- MODULE {} ----
 EXTENDS Integers, TLC
 CONSTANTS N, a

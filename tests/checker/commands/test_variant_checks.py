@@ -10,10 +10,11 @@ from comitia.checker.targets.catalog import find_target
 
 from ..hunts.tank import copy
 
+pytestmark = pytest.mark.slow
+
 __all__ = ["copy"]
 
 
-@pytest.mark.pinned
 def test_a_rank_compares_a_copy_or_refuses_it():
     Path("mine/origin.toml").write_text("damaged")
     job = _make_job(find_target("mine/standard"))

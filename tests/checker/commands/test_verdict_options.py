@@ -16,6 +16,8 @@ from comitia.model.platforms import ALARM
 
 from ...support import run
 
+pytestmark = pytest.mark.slow
+
 SCHEMA = json.loads(files("comitia.checker.commands").joinpath("report-schema.json").read_text())
 COUNTER = r"""---- MODULE C ----
 EXTENDS Naturals
@@ -53,6 +55,15 @@ def report_of(line):
     return report
 
 
+@pytest.mark.full(
+    but=[
+        "check-C.tla --constant N=1 --strict-warnings-1",
+        "sweep-C.tla --constant N=1,2 --strict-warnings-1",
+        "sweep-C.tla --constant N=1 --strict-warnings-1",
+        "replay-C.tla steps.itf.json --strict-warnings-1",
+        "linearize-stale.edn --spec register-fail-1",
+    ]
+)
 @pytest.mark.parametrize(
     ("command", "arguments", "verdict", "code"),
     [

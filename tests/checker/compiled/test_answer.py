@@ -7,6 +7,8 @@ from typing import Any
 import pytest
 from comitia.checker.compiled.driver.answer import Known, answer_of, contradiction
 
+pytestmark = pytest.mark.slow
+
 TOLD: dict[str, Any] = {"verdict": "pass", "generated": 9, "distinct": 5, "initial": 2, "depth": 3, "actions": [[7, 3]]}
 NOTHING: dict[str, Any] = {"distinct": 0, "initial": 0, "depth": 1, "actions": [[0, 0]]}
 

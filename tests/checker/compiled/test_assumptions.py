@@ -17,7 +17,7 @@ from comitia.checker.runs.interpreted import InterpretedEngine
 from ...support import worded
 from ..interpreted.models import problem
 
-pytestmark = pytest.mark.usefixtures("compiler")
+pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("compiler")]
 
 SLOW = r"ASSUME \A a, b \in 1..700 : Cardinality({a, b, a + b}) > 1"
 
@@ -43,6 +43,7 @@ def outcome(model):
     return result.verdict, result.engine
 
 
+@pytest.mark.full(but=['ASSUME PrintT("once")-pass'])
 @pytest.mark.parametrize(
     ("more", "verdict"),
     [
@@ -55,6 +56,7 @@ def test_assumptions_are_compiled(tmp_path, more, verdict):
     assert outcome(slow_model(tmp_path, more)) == (verdict, "compiled")
 
 
+@pytest.mark.full(but=["compiled_constants-1"])
 @pytest.mark.parametrize(("disabled", "programs"), [("", 2), ("compiled_constants", 1)])
 def test_a_constant_of_the_assumptions_and_the_search_is_compiled_once(tmp_path, monkeypatch, disabled, programs):
     module = r"""---- MODULE M ----
@@ -75,6 +77,7 @@ Next == x' \in Table[3]
     assert len(values) == programs and None not in values
 
 
+@pytest.mark.full
 @pytest.mark.parametrize(
     ("more", "verdict"),
     [
@@ -88,13 +91,13 @@ def test_the_interpreter_decides_everything_else(tmp_path, more, verdict):
     assert outcome(slow_model(tmp_path, more)) == (verdict, "interpreted")
 
 
+@pytest.mark.full
 def test_the_interpreter_takes_over_at_the_memory_limit(tmp_path, monkeypatch):
     monkeypatch.setattr(constant_unit, "ARENA_BYTES", 1 << 20)
     assert outcome(slow_model(tmp_path)) == (Verdict.PASS, "compiled"), "each instance of a quantifier frees its memory"
     assert outcome(slow_model(tmp_path, r"ASSUME {<<a, b>> : a, b \in 1..300} # {}")) == (Verdict.PASS, "interpreted")
 
 
-@pytest.mark.pinned
 def test_each_round_of_a_loop_frees_its_memory_if_that_is_short(tmp_path, monkeypatch):
     monkeypatch.setattr(constant_unit, "ARENA_BYTES", 1 << 20)
     monkeypatch.setattr(rounds, "KEPT_BYTES", 0)
@@ -113,6 +116,7 @@ def test_each_round_of_a_loop_frees_its_memory_if_that_is_short(tmp_path, monkey
     assert outcome(model) == (Verdict.PASS, "interpreted")
 
 
+@pytest.mark.full
 def test_a_large_filter_is_expanded_by_compiled_code(tmp_path, monkeypatch):
     module = r"""---- MODULE M ----
 EXTENDS Integers
@@ -127,16 +131,19 @@ Next == UNCHANGED x
     assert result.stats.distinct == len(values[-1]) == 120 + 1800
 
 
+@pytest.mark.full
 def test_no_compiler_is_needed(tmp_path, monkeypatch):
     monkeypatch.setattr(compilers, "_version", lambda *_: None)
     assert outcome(slow_model(tmp_path)) == (Verdict.PASS, "interpreted")
 
 
+@pytest.mark.full
 def test_assumptions_are_compiled_outside_the_main_thread_too(tmp_path):
     with ThreadPoolExecutor(1) as pool:
         assert pool.submit(outcome, slow_model(tmp_path)).result() == (Verdict.PASS, "compiled")
 
 
+@pytest.mark.full
 def test_the_switch_leaves_assumptions_to_the_interpreter(tmp_path, monkeypatch):
     monkeypatch.setenv("COMITIA_DISABLE", "compiled_assumptions,compiled_constants")
     assert outcome(slow_model(tmp_path)) == (Verdict.PASS, "interpreted")

@@ -22,7 +22,7 @@ from comitia.checker.runs.run import Run
 from ...support import worded
 from ..interpreted.models import behaviour, problem
 
-pytestmark = pytest.mark.usefixtures("compiler")
+pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("compiler")]
 
 CLOCK = """---- MODULE Clock ----
 EXTENDS Integers, TLC
@@ -174,6 +174,7 @@ def test_coverage_excludes_the_work_before_the_hand_over(tmp_path: Path) -> None
     assert result.coverage == expected.coverage
 
 
+@pytest.mark.full(only=["-compiled"])
 @pytest.mark.parametrize(
     ("more", "engine"),
     [("", "compiled"), ("INVARIANT Never", "compiled"), ("INVARIANT Huge", "interpreted")],
@@ -189,6 +190,7 @@ def test_a_simulation_is_the_same_in_both_engines(tmp_path: Path, more: str, eng
     assert figures[0] == figures[1]
 
 
+@pytest.mark.full(after=1)
 @pytest.mark.parametrize(
     ("init", "has_runtime", "engine"),
     [(r"x \in 0..899", True, "compiled"), (r"x \in 0..899", False, "interpreted"), ("x = 0", True, "interpreted")],
@@ -242,6 +244,7 @@ def test_compiling_starts_early_for_a_growing_queue_and_late_for_a_long_specific
     assert next(iter(started), None) == expanded
 
 
+@pytest.mark.full(but=["False-1500--compiled", "True-1500--compiled", "True-RandomElement({1500})--compiled"])
 @pytest.mark.parametrize(("more", "engine"), [("", "compiled"), ("INVARIANT Small", "interpreted")])
 @pytest.mark.parametrize("last", ["1500", "RandomElement({1500})"])
 @pytest.mark.parametrize("in_thread", [False, True])

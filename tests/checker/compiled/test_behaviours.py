@@ -17,7 +17,7 @@ from comitia.model.problem import Problem
 from ...support import worded
 from ..interpreted.models import behaviour, problem
 
-pytestmark = pytest.mark.usefixtures("compiler")
+pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("compiler")]
 
 RING = """---- MODULE Ring ----
 EXTENDS Integers, Sequences, TLC
@@ -64,7 +64,6 @@ def compared(model: Problem, limits: Limits = Limits()) -> CheckResult:  # noqa:
     return result
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize(
     ("statements", "verdict"),
     [
@@ -106,6 +105,7 @@ def test_a_counterexample_that_the_interpreter_rejects_is_not_a_verdict(
         CompiledEngine().check(model)
 
 
+@pytest.mark.full(but=["0"])
 @pytest.mark.parametrize("most", [0, behaviours.MAX_STEPS])
 def test_a_fair_cycle_that_the_interpreter_cannot_confirm_is_not_a_verdict(
     most: int, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
@@ -125,6 +125,7 @@ def _wrong(read):
     return frombuffer
 
 
+@pytest.mark.full(but=["Moves-{1, 2, 3}", "Moves-{<<1, TRUE>>, <<2, FALSE>>, <<3, TRUE>>}"])
 @pytest.mark.parametrize("elements", ["{1, 2, 3}", '{"a", "b", "c"}', "{<<1, TRUE>>, <<2, FALSE>>, <<3, TRUE>>}"])
 @pytest.mark.parametrize("properties", ["Moves", "Rests Answered"])
 def test_instances_of_a_quantifier_share_compiled_code(tmp_path: Path, elements: str, properties: str) -> None:

@@ -19,7 +19,7 @@ from ...support import worded
 from ..interpreted.models import problem
 from .support import assert_engines_agree, make_model, simulation_summary, verdict_trace_and_counts
 
-pytestmark = pytest.mark.usefixtures("compiler")
+pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("compiler")]
 
 OPTIONS = Options(vacuity=False, keep_going=True)
 LETTERS = r"""---- MODULE Letters ----
@@ -116,6 +116,7 @@ FAILING = [
 ]
 
 
+@pytest.mark.full
 @pytest.mark.parametrize("size", SIZES)
 def test_bit_sets_give_the_same_states(size: tuple[str, int], tmp_path: Path) -> None:
     model, limits = model_with(tmp_path, size, *CLAIMS), Limits(max_states=600)
@@ -137,7 +138,6 @@ def test_guards_in_loops_over_bit_sets_give_the_same_warnings(size: tuple[str, i
     assert CompiledEngine().check(model, limits).warnings == expected.warnings
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize(("claim", "size"), [*zip(FAILING, itertools.cycle(SIZES))])
 def test_a_failing_claim_about_bit_sets(claim: str, size: tuple[str, int], tmp_path: Path) -> None:
     model, limits = model_with(tmp_path, size, claim), Limits(max_depth=5)
@@ -187,6 +187,7 @@ Steady == [](msgs # {} => ENABLED Drop)
 WALKS_CONFIG = "CONSTANTS a = a b = b c = c P = {a, b, c}\nSPECIFICATION Spec\nCHECK_DEADLOCK FALSE\n"
 
 
+@pytest.mark.full(but=["INVARIANTS TypeOK\\nVIEW Known"])
 @pytest.mark.parametrize(
     "added",
     [
@@ -213,7 +214,6 @@ def shown(state: Sequence[Value]) -> list[str]:
     return [values.show(value) for value in state]
 
 
-@pytest.mark.pinned
 def test_behaviours_counts_and_graphs_match_the_interpreter(tmp_path: Path) -> None:
     model = problem(tmp_path, WALKS_CONFIG + "CONSTRAINT Short\nINVARIANT TypeOK", WALKS)
     assert simulation_summary(CompiledEngine(), model, 7, 60) == simulation_summary(InterpretedEngine(), model, 7, 60)
@@ -228,6 +228,7 @@ def test_behaviours_counts_and_graphs_match_the_interpreter(tmp_path: Path) -> N
             assert list(found.graph.steps()) == list(expected.graph.steps())
 
 
+@pytest.mark.full
 @pytest.mark.parametrize("added", ["INVARIANT Apart\nPROPERTY Kept", "PROPERTY Beyond"])
 def test_state_functions_are_packed(added: str, tmp_path: Path) -> None:
     model = problem(tmp_path, WALKS_CONFIG + added, WALKS)
@@ -278,7 +279,6 @@ Wider == \E is \in SUBSET (2..5) : 5 \in is /\ n \subseteq is
 Small == Cardinality(n) + Cardinality(got) < 4"""
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize(("invariants", "violated"), [("First Wider", None), ("Small", "Small")])
 def test_a_loop_takes_constant_subsets_from_a_table_in_order(tmp_path: Path, invariants: str, violated: str) -> None:
     model = make_model(tmp_path, SUBSETS, f"CONSTANTS a = a b = b c = c INVARIANT {invariants}")

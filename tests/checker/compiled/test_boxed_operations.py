@@ -6,7 +6,7 @@ import pytest
 
 from ..codegen.support import assert_same, compiled, expression_cases, interpreted, lines, plain
 
-pytestmark = [pytest.mark.pinned, pytest.mark.usefixtures("compiler")]
+pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("compiler")]
 
 # The last value of each variable is too large to pack. Values recur, so that memo tables are hit.
 VARIABLES = {

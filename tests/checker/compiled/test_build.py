@@ -33,6 +33,8 @@ from comitia.model.diagnostics import InputError
 from ..interpreted.models import problem, write_model
 from .support import mail_model
 
+pytestmark = pytest.mark.slow
+
 SMALL = "int main() { return 0; }\n"
 
 
@@ -71,6 +73,7 @@ def test_a_specification_is_compiled_only_once(
     assert len([arguments for arguments in commands if "-I" in arguments and "-c" in arguments]) == 1
 
 
+@pytest.mark.full
 @pytest.mark.skipif(
     platform.machine() not in ("x86_64", "aarch64"), reason="prefetch instructions have other names here"
 )
@@ -142,6 +145,7 @@ def test_a_compiler_that_is_killed_leaves_nothing_behind(tmp_path: Path, monkeyp
     assert list(cache.iterdir()) == []
 
 
+@pytest.mark.full(but=["2"])
 @pytest.mark.parametrize("how", [signal.SIGINT, signal.SIGKILL])
 def test_a_check_that_is_stopped_while_it_compiles_leaves_no_executable(
     tmp_path: Path, how: signal.Signals, monkeypatch: pytest.MonkeyPatch
@@ -172,7 +176,7 @@ def test_a_check_that_is_stopped_while_it_compiles_leaves_no_executable(
     )
 
 
-@pytest.mark.pinned("comitia mutate")
+@pytest.mark.full(but=["comitia mutate", "comitia-tlc"])
 @pytest.mark.parametrize("command", ["comitia check", "comitia sweep --constant N=1", "comitia mutate", "comitia-tlc"])
 def test_a_failing_compiler_is_reported_during_the_search(tmp_path: Path, command: str) -> None:
     endless = "EXTENDS Naturals\nCONSTANT N\nVARIABLE x\nInit == x = 0\nNext == x' = x + N"
@@ -351,6 +355,7 @@ def test_passes_are_disabled_unless_the_user_sets_flags(
     assert compilers.Compiler(compiler.command, "g++", True).quick_build_flags == ()
 
 
+@pytest.mark.full
 def test_the_runtime_is_free_of_warnings(compiler: compilers.Compiler, tmp_path: Path) -> None:
     command = [
         *compiler.command,
@@ -365,6 +370,7 @@ def test_the_runtime_is_free_of_warnings(compiler: compilers.Compiler, tmp_path:
     assert completed.returncode == 0, completed.stderr
 
 
+@pytest.mark.full
 def test_an_installed_package_brings_its_runtime(compiler: compilers.Compiler, tmp_path: Path) -> None:
     root, source, site, cache = Path(__file__).parents[3], tmp_path / "source", tmp_path / "site", tmp_path / "cache"
     shutil.copytree(root, source, ignore=shutil.ignore_patterns(".*", "tests", "build", "__pycache__", "*.egg-info"))

@@ -10,6 +10,8 @@ from comitia.checker.compiled.toolchain import cache as compiler_cache
 from comitia.checker.compiled.toolchain.cache import PROGRAM, find_or_make
 from comitia.model.caching import CACHE_VARIABLE
 
+pytestmark = pytest.mark.slow
+
 CONTENT = b"#!/bin/sh\nexit 0\n"
 
 

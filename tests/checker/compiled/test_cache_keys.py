@@ -16,7 +16,7 @@ from comitia.model.verifying import VERIFY_VARIABLE
 
 from ..interpreted.models import problem
 
-pytestmark = [pytest.mark.pinned, pytest.mark.usefixtures("compiler")]
+pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("compiler")]
 
 BASE = "---- MODULE Base ----\nEXTENDS Integers, TLC\nGap == 1\n===="
 MODULE = r"""---- MODULE M ----

@@ -24,7 +24,7 @@ from comitia.model.structs import replace
 from ...support import worded
 from ..interpreted.models import behaviour, problem, shown
 
-pytestmark = pytest.mark.usefixtures("compiler")
+pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("compiler")]
 
 FILES = ("rows.csv", "trace.json", "post.csv")
 
@@ -145,7 +145,6 @@ def both(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Both:
 # --- the level of a state --------------------------------------------------------------------------------------------
 
 
-@pytest.mark.pinned
 def test_the_level_is_exact_on_any_number_of_workers(tmp_path: Path, both: Both) -> None:
     config = "INIT Init\nNEXT Next\nCONSTRAINT Con\nCHECK_DEADLOCK FALSE\nINVARIANT Inv\nPROPERTY Act"
     model = problem(tmp_path, config, LEVELS)
@@ -158,7 +157,6 @@ def test_the_level_is_exact_on_any_number_of_workers(tmp_path: Path, both: Both)
     assert result.violated in {"Inv", "Act"}
 
 
-@pytest.mark.pinned
 def test_a_view_with_the_level_distinguishes_equal_states(tmp_path: Path, both: Both) -> None:
     config = "SPECIFICATION Spec\nVIEW Looped\nINVARIANT Tag\nPROPERTY Back"
     result, _ = both.check(problem(tmp_path, config, LEVELS), workers=(1, 2))
@@ -193,7 +191,6 @@ def test_the_interpreter_explains_a_failed_callback(tmp_path: Path, both: Both, 
 # --- registers, files and randomness ---------------------------------------------------------------------------------
 
 
-@pytest.mark.pinned
 def test_registers_and_files_are_written_in_the_order_of_the_interpreter(tmp_path: Path, both: Both) -> None:
     config = BASE + "INVARIANT Figures Order Rows Exported\nACTION_CONSTRAINT StepRows\nPROPERTY StepOrder"
     model = problem(tmp_path, config, REGISTERS)
@@ -235,6 +232,7 @@ def test_an_error_is_reported_even_if_it_cannot_be_reproduced(
     assert result.error is not None and result.error.span is not None
 
 
+@pytest.mark.full(after=4)
 @pytest.mark.parametrize("fingerprint", FINGERPRINTS)
 @pytest.mark.parametrize("extra", ["", "SYMMETRY Symmetry", "SYMMETRY Symmetry\nPROPERTY Back"])
 def test_a_view_is_evaluated_once_for_a_state(tmp_path: Path, both: Both, extra: str, fingerprint: str) -> None:
@@ -251,6 +249,7 @@ def test_a_view_is_evaluated_once_for_a_state(tmp_path: Path, both: Both, extra:
     assert written[2] or "PROPERTY" in extra
 
 
+@pytest.mark.full
 def test_random_choices_depend_only_on_the_seed(tmp_path: Path, both: Both) -> None:
     config = "INIT RandomInit\nNEXT RandomNext\nCHECK_DEADLOCK FALSE\nCONSTRAINT Small\nINVARIANT Order Behaviours"
     module = REGISTERS.replace('TLCGet("stats").behavior', "x, y")
@@ -294,6 +293,7 @@ def test_a_search_ends_if_its_callback_gets_no_reply(tmp_path: Path) -> None:
     assert b"verdict" not in ended.stdout
 
 
+@pytest.mark.full(but=["Plain-", "Plain-PROPERTY Back"])
 @pytest.mark.parametrize("more", ["", "INVARIANT Order", "INVARIANT First", "PROPERTY Back"])
 @pytest.mark.parametrize("following", ["Next", "Plain"])
 def test_an_assumption_may_end_the_run(tmp_path: Path, both: Both, more: str, following: str) -> None:

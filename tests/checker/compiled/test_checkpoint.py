@@ -28,7 +28,7 @@ from ...support import worded
 from ..interpreted.models import WALK, WALK_CONFIG, problem, summarise, walk, write_model
 from .limits import limit_searches
 
-pytestmark = pytest.mark.usefixtures("compiler")
+pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("compiler")]
 
 PLAIN = Options(vacuity=False)
 
@@ -64,7 +64,7 @@ def in_pieces(model: Problem, folder: Path, size: int, options: Options) -> tupl
     raise AssertionError
 
 
-@pytest.mark.pinned("VIEW View")
+@pytest.mark.full(but=["VIEW View"])
 @pytest.mark.parametrize("extra", ["", "SYMMETRY Symmetry", "VIEW View", "SYMMETRY Symmetry\nVIEW View"])
 def test_a_resumed_search_equals_an_uninterrupted_one(tmp_path: Path, extra: str) -> None:
     model = walk(tmp_path, extra)
@@ -76,6 +76,7 @@ def test_a_resumed_search_equals_an_uninterrupted_one(tmp_path: Path, extra: str
         assert resumed > 2
 
 
+@pytest.mark.full
 @pytest.mark.parametrize("extra", ["", "SYMMETRY Symmetry"])
 def test_fingerprint_collisions_do_not_merge_states(
     tmp_path: Path, extra: str, monkeypatch: pytest.MonkeyPatch
@@ -88,6 +89,7 @@ def test_fingerprint_collisions_do_not_merge_states(
         assert summarise(result) == expected
 
 
+@pytest.mark.full(but=["INVARIANT Few"])
 @pytest.mark.parametrize("extra", ["INVARIANT Few", ""])
 def test_resuming_without_a_graph_and_with_a_spilled_queue(tmp_path: Path, extra: str) -> None:
     model = walk(tmp_path, extra)
@@ -96,7 +98,6 @@ def test_resuming_without_a_graph_and_with_a_spilled_queue(tmp_path: Path, extra
         assert summarise(result) == summarise(check(model))
 
 
-@pytest.mark.pinned
 def test_earlier_violations_survive_a_resume(tmp_path: Path) -> None:
     model = problem(
         tmp_path, WALK_CONFIG + "INVARIANTS Few Low Known", WALK.replace("Few ==", "Known == seen # {}\nFew ==")
@@ -117,7 +118,6 @@ def test_coverage_counts_survive_a_resume(tmp_path: Path, options: Options) -> N
     assert summarise(result) == summarise(expected)
 
 
-@pytest.mark.pinned
 def test_temporal_properties(tmp_path: Path) -> None:
     config = WALK_CONFIG.replace("INIT Init NEXT Next", "SPECIFICATION Spec PROPERTIES Full High")
     model = problem(tmp_path, config, WALK)
@@ -150,6 +150,7 @@ Other == name # "abbab"
 """
 
 
+@pytest.mark.full(but=[""])
 @pytest.mark.parametrize("extra", ["", "INVARIANT Other"])
 def test_strings_created_during_the_search_survive_a_resume(tmp_path: Path, extra: str) -> None:
     model = problem(tmp_path, f"INIT Init NEXT Next CHECK_DEADLOCK FALSE {extra}", NAMES)
@@ -184,6 +185,7 @@ Post == PrintT(<<TLCGet(1), TLCGet(2)>>)
 DRAWN_CONFIG = "SPECIFICATION Spec CHECK_DEADLOCK FALSE INVARIANTS Order Listed PROPERTY Steps POSTCONDITION Post\n"
 
 
+@pytest.mark.full(after=2)
 @pytest.mark.parametrize(
     ("extra", "options", "size"),
     [
@@ -294,6 +296,7 @@ def stopped_within_a_level(model: Problem, folder: Path) -> CheckResult:
     return CompiledEngine().check(model, Limits(), requester, options)
 
 
+@pytest.mark.full
 def test_a_request_stops_within_a_level(tmp_path: Path) -> None:
     model = problem(tmp_path, long_config(1_000_000), LONG)
     folder = tmp_path / "deep" / "checkpoint"
@@ -304,6 +307,7 @@ def test_a_request_stops_within_a_level(tmp_path: Path) -> None:
     assert (resumed.stats.generated, resumed.stats.distinct, resumed.stats.depth) == (1501, 1501, 3)
 
 
+@pytest.mark.full
 def test_registers_are_rolled_back_to_the_last_complete_level(
     tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
@@ -318,6 +322,7 @@ def test_registers_are_rolled_back_to_the_last_complete_level(
     assert capsys.readouterr().err.split() == ["1501"]
 
 
+@pytest.mark.full
 @pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGTERM], ids=["Ctrl-C", "SIGTERM to the whole job"])
 def test_an_interrupt_of_the_command_stops_within_a_level(tmp_path: Path, number: int) -> None:
     """One breadth-first level of the model takes far too long to finish, so the search must stop in the middle

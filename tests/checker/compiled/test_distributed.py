@@ -18,7 +18,7 @@ from ...support import needs
 from .ranks import RANK_PROGRAM, check_on_ranks, run_on_ranks
 from .support import PLAIN, VIOLATED, mail_model
 
-pytestmark = [pytest.mark.usefixtures("compiler", "namespaces"), needs("mpi4py")]
+pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("compiler", "namespaces"), needs("mpi4py")]
 
 
 @pytest.fixture(scope="module")
@@ -27,6 +27,7 @@ def namespaces() -> None:
         pytest.skip("no network namespace can be made")
 
 
+@pytest.mark.full
 @pytest.mark.parametrize(
     ("config", "options"),
     [
@@ -45,7 +46,6 @@ def test_results_equal_those_of_one_process(tmp_path: Path, config: str, options
 
 
 @pytest.mark.parametrize("seconds", ["0", "1e9"], ids=["equal rounds", "growing rounds"])
-@pytest.mark.pinned
 def test_the_length_of_its_rounds_does_not_change_a_simulation(tmp_path: Path, monkeypatch, seconds: str) -> None:
     mail_model(tmp_path, PLAIN)
     program = RANK_PROGRAM.replace("main()", f"simulation.ROUND_SECONDS = {seconds}\nmain()")
@@ -54,6 +54,7 @@ def test_the_length_of_its_rounds_does_not_change_a_simulation(tmp_path: Path, m
     assert check_on_ranks(tmp_path, 2, options) == check_on_ranks(tmp_path, 0, options)
 
 
+@pytest.mark.full
 def test_a_search_resumes_with_other_ranks(tmp_path: Path) -> None:
     mail_model(tmp_path, VIOLATED)
     assert check_on_ranks(tmp_path, 3, "--continue --checkpoint saved --max-states 50")[1]["distinct"] < 60
@@ -61,6 +62,7 @@ def test_a_search_resumes_with_other_ranks(tmp_path: Path) -> None:
     assert check_on_ranks(tmp_path, 0, "--continue --resume saved") == check_on_ranks(tmp_path, 0, "--continue")
 
 
+@pytest.mark.full
 @pytest.mark.parametrize(
     ("options", "fault", "message"),
     [
@@ -106,6 +108,7 @@ Next == x # N /\ x' = x + 1
 """
 
 
+@pytest.mark.full
 @pytest.mark.parametrize(
     "command",
     [
@@ -126,6 +129,7 @@ def test_tables_equal_those_of_one_process(tmp_path: Path, command: str) -> None
     assert re.search("invariant|property", alone[1]) and spread == alone
 
 
+@pytest.mark.full
 def test_a_sweep_ends_if_a_check_is_killed(tmp_path: Path) -> None:
     fault = "from comitia.checker.compiled.external import farm; farm._serve = slice"
     done = run_on_ranks(tmp_path, 2, ["sweep", "paxos/small", "--constant", "MaxBallot=1..2"], fault)

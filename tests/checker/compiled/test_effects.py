@@ -21,7 +21,7 @@ from ...support import worded
 from ..interpreted.models import behaviour, problem
 from .support import hand_over_after
 
-pytestmark = pytest.mark.usefixtures("compiler")
+pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("compiler")]
 
 
 @pytest.fixture
@@ -67,6 +67,7 @@ def model_with_effects(folder, body, config=""):
     return problem(folder, f"INIT Init NEXT Next CHECK_DEADLOCK FALSE {config}", f"{head}\n{body}\n====\n")
 
 
+@pytest.mark.full(but=["1"])
 @pytest.mark.sampled(75)
 @pytest.mark.parametrize("seed", range(150))
 def test_generated_specs_have_the_same_effects(tmp_path, monkeypatch, observed, seed):
@@ -98,6 +99,7 @@ Next == /\ x < 300 /\ x' = x + 1
 """
 
 
+@pytest.mark.full(but=[""])
 @pytest.mark.parametrize("disabled", ["", "compiled_effects"])
 def test_a_search_does_not_call_python_for_each_state(tmp_path, monkeypatch, observed, disabled):
     monkeypatch.setenv("COMITIA_DISABLE", disabled)
@@ -111,7 +113,6 @@ def test_a_search_does_not_call_python_for_each_state(tmp_path, monkeypatch, obs
     assert (next(calls) > 300) == bool(disabled)
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize(
     ("body", "config", "verdict"),
     [

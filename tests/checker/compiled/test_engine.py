@@ -18,7 +18,7 @@ from comitia.model.values import show
 from ..interpreted.models import COUNTER, COUNTER_CONFIG, behaviour, problem
 from .limits import STRESS_FLAGS, limit_searches
 
-pytestmark = pytest.mark.usefixtures("compiler")
+pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("compiler")]
 
 GRID = """---- MODULE Grid ----
 EXTENDS Integers, FiniteSets, Sequences, TLC
@@ -59,6 +59,7 @@ Late == at # [p \\in 1..6 |-> IF p = 3 THEN 0 ELSE 3]
 """
 
 
+@pytest.mark.full
 @pytest.mark.parametrize("more", ["", "INVARIANT Late"])
 @pytest.mark.parametrize("flags", [None, STRESS_FLAGS])
 def test_a_state_found_by_many_workers_counts_once(
@@ -91,7 +92,7 @@ Odd == v # -2
 """
 
 
-@pytest.mark.pinned("64-Start-INVARIANTS Odd Fine")
+@pytest.mark.full(but=["64-Init-PROPERTY First", "64-Start-INVARIANTS Odd Fine"])
 @pytest.mark.parametrize(
     "more", ["INVARIANT Fine", "INVARIANT Told", "INVARIANTS Odd Fine", "VIEW View INVARIANT Fine", "PROPERTY First"]
 )
@@ -149,7 +150,6 @@ def test_a_superseded_violation_does_not_skip_later_states(tmp_path: Path, limit
         assert _facts(CompiledEngine(workers).check(model, limits, None, options)) == expected
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize("init", ["Init", "Start"])
 def test_a_superseded_violation_does_not_skip_states_before_a_real_one(tmp_path: Path, init: str) -> None:
     """Regression test: the parallel search reported a violation too early.
@@ -183,6 +183,7 @@ def test_a_level_may_be_small_between_large_ones(tmp_path: Path, workers: int, m
     assert _facts(CompiledEngine(workers).check(model, Limits(), None, options)) == expected
 
 
+@pytest.mark.full(only=["3000"])
 @pytest.mark.parametrize("limit", [2, 30, 3000])
 def test_the_observed_collision_estimate_does_not_depend_on_workers(tmp_path: Path, limit: int) -> None:
     """The estimated probability of a fingerprint collision is based on the two fingerprints that are closest.
@@ -267,7 +268,6 @@ def _violations(result: CheckResult) -> list[tuple[object, ...]]:
     ]
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize("view", ["log", "<<at, Len(log)>>", "[p \\in P |-> at[p] + Len(log)]", "{at[p] : p \\in P}"])
 @pytest.mark.parametrize("symmetry", ["", "SYMMETRY Perms\n"])
 def test_the_view_applies_to_the_canonical_state(tmp_path: Path, view: str, symmetry: str) -> None:
@@ -349,6 +349,7 @@ Low == <>[](\\E p \\in P : n[p] < 6)
 COUNTED_CONFIG = "CONSTANT P = {p1, p2, p3}\nINIT Init\nNEXT Next\nCHECK_DEADLOCK FALSE\n"
 
 
+@pytest.mark.full(only=["1-", "1-SYMMETRY Perms", "1-VIEW Shown", "2-SYMMETRY Perms"])
 @pytest.mark.parametrize("more", ["", "SYMMETRY Perms", "VIEW Shown"])
 @pytest.mark.parametrize("workers", [1, 2, 8])
 def test_wide_and_exact_fingerprints_avoid_collisions(
@@ -404,6 +405,7 @@ def test_fingerprints_are_spread_out_under_symmetry(tmp_path: Path) -> None:
     assert known.observed < 20 * stats.distinct**2 / 2**64, "the least distance of so many random numbers"
 
 
+@pytest.mark.full(but=["SYMMETRY Perms"])
 @pytest.mark.parametrize("more", ["", "SYMMETRY Perms", "VIEW Shown"])
 def test_the_behaviour_graph_is_exact_where_fingerprints_are_not(
     tmp_path: Path, more: str, monkeypatch: pytest.MonkeyPatch
@@ -440,6 +442,7 @@ def test_a_full_disk_is_an_error(tmp_path: Path, monkeypatch: pytest.MonkeyPatch
     assert "No space left on device" in str(result.error)
 
 
+@pytest.mark.full
 @pytest.mark.parametrize("workers", [1, 3])
 @pytest.mark.parametrize("initial", ["x = 1", "x \\in 1..Limit"])
 def test_too_little_memory_is_an_error(
@@ -466,6 +469,7 @@ def test_an_integer_overflow_is_an_error_that_names_the_limit(tmp_path: Path) ->
     assert len(result.counterexample.steps) == 2
 
 
+@pytest.mark.full
 def test_endless_recursion_is_an_error_of_the_specification(tmp_path: Path) -> None:
     module = COUNTER.replace("Init ==", "RECURSIVE Loop(_)\nLoop(n) == 1 + Loop(n + 1)\nInit ==").replace(
         "x' = x + 1", "x' = Loop(x)"
@@ -503,7 +507,6 @@ def test_the_generated_code_contains_the_specifications_names(tmp_path: Path) ->
     assert "holds_Small" in text
 
 
-@pytest.mark.pinned
 def test_an_unfinished_search_never_reports_an_empty_queue(tmp_path: Path) -> None:
     """Each level has one state, so the search spends much of its time between two levels."""
     text = "---- MODULE M ----\nEXTENDS Integers\nVARIABLE x\nInit == x = 0\nNext == x' = x + 1\n===="

@@ -12,7 +12,7 @@ from comitia.checker.runs.interpreted import InterpretedEngine
 from ..interpreted.models import problem
 from .support import verdict_trace_and_counts
 
-pytestmark = pytest.mark.usefixtures("compiler")
+pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("compiler")]
 
 OPTIONS = Options(vacuity=False)
 LETTERS = r"""---- MODULE Letters ----
@@ -74,6 +74,7 @@ CLAIMS = [
 ]
 
 
+@pytest.mark.full(after=2)
 @pytest.mark.parametrize("claim", CLAIMS)
 def test_lookup_tables_match_the_interpreter(claim: str, tmp_path: Path) -> None:
     model = problem(tmp_path, CONFIG, LETTERS % claim)

@@ -38,7 +38,7 @@ from ...support import worded
 from ..interpreted.models import problem, write_model
 from .support import PLAIN, VIOLATED, check_on_disk, fail_writing, mail_model
 
-pytestmark = pytest.mark.usefixtures("compiler")
+pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("compiler")]
 
 RELEASED = Path(__file__).parents[2] / "testdata" / "checkpoints"
 CASES = [
@@ -57,7 +57,7 @@ CASES = [
 ]
 
 
-@pytest.mark.pinned("INIT BadInit NEXT Next-options10")
+@pytest.mark.full(but=["INIT Init NEXT Next-options2", "INIT BadInit NEXT Next-options10"])
 @pytest.mark.parametrize(("config", "options"), CASES)
 def test_results_equal_those_of_the_interpreter(
     tmp_path: Path, config: str, options: dict, capfd: pytest.CaptureFixture[str]
@@ -157,6 +157,7 @@ def test_a_search_that_cannot_move_to_disk_says_why(tmp_path: Path, monkeypatch:
         assert result.verdict is Verdict.ERROR and reason in str(result.error)
 
 
+@pytest.mark.full
 @pytest.mark.skipif(sys.platform != "linux", reason="reads /proc")
 @pytest.mark.parametrize("workers", ["2"])
 def test_resident_memory_stays_within_the_budget(tmp_path: Path, workers: str) -> None:
@@ -272,6 +273,7 @@ def test_a_search_is_saved_if_its_queue_cannot_be_written(tmp_path):
     assert measure("Counters", 4, ["--resume", str(tmp_path)])["distinct"] == 10**4
 
 
+@pytest.mark.full
 @pytest.mark.skipif(sys.platform != "linux", reason="reads /proc")
 def test_a_temporal_check_stays_within_the_budget_and_names_its_need(capfd):
     found = measure("Dials", 7, ["--property", "Holds", "--memory", "100M"])
@@ -290,7 +292,7 @@ HUGE_INIT = "Init == x \\in {f \\in SUBSET SUBSET (1..5) : IsFull(f)}\nNext == x
 HUGE_NEXT = "Init == x = {}\nNext == x' = CHOOSE f \\in SUBSET SUBSET (1..5) : IsFull(f \\ x)"
 
 
-@pytest.mark.pinned("temporal")
+@pytest.mark.full(but=["temporal"])
 @pytest.mark.parametrize(
     ("formulas", "more", "place"),
     [(HUGE_INIT, "", ":5:22"), (HUGE_INIT, "PROPERTY Settles", ":5:22"), (HUGE_NEXT, "", ":6:27")],
@@ -371,7 +373,7 @@ def test_failed_checkpoints_are_reported_during_the_search_and_once_at_its_end(t
     assert sum("checkpoint" in warning for warning in worded(result.warnings)) == 1
 
 
-@pytest.mark.pinned("INVARIANT Short")
+@pytest.mark.full(but=["INVARIANT Short"])
 @pytest.mark.parametrize("config", ["", "INVARIANT Short"])
 def test_a_search_moves_to_disk_although_its_behaviour_does_not_fit_in_memory(tmp_path, monkeypatch, config):
     text = r"""---- MODULE History ----

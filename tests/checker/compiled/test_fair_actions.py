@@ -20,6 +20,8 @@ from comitia.model.structs import replace
 
 from ..interpreted.models import behaviour, problem
 
+pytestmark = pytest.mark.slow
+
 FORMS = r"""---- MODULE Forms ----
 EXTENDS Integers, TLC
 VARIABLES x, y
@@ -147,6 +149,7 @@ def told(result):
     )
 
 
+@pytest.mark.full
 @pytest.mark.sampled(15)
 @pytest.mark.usefixtures("compiler")
 @pytest.mark.parametrize("seed", range(60))

@@ -32,7 +32,7 @@ from ..interpreted.models import behaviour, problem
 from ..liveness.support import lasso_of
 from .support import RING
 
-pytestmark = pytest.mark.usefixtures("compiler")
+pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("compiler")]
 
 PLACES = tuple(product(range(3), range(9)))
 PROPERTIES = 60
@@ -95,7 +95,6 @@ def checked(model: Problem, engine: Engine) -> CheckResult:
     return engine.check(model, options=Options(vacuity=False, keep_going=True))
 
 
-@pytest.mark.pinned
 @pytest.mark.sampled(3)
 @pytest.mark.parametrize("seed", range(3))
 def test_random_properties(seed: int, tmp_path: Path, asked: list[str], monkeypatch: pytest.MonkeyPatch) -> None:
@@ -128,6 +127,7 @@ def test_random_properties(seed: int, tmp_path: Path, asked: list[str], monkeypa
     assert not {*GRAPH} & {*asked}
 
 
+@pytest.mark.full
 @pytest.mark.parametrize("seed", range(2))
 def test_fairness_equals_its_definition_on_a_graph_of_many_components(seed: int, tmp_path: Path) -> None:
     """WF and SF give the same results as their definitions written out with []<>, <>[] and ENABLED.
@@ -162,6 +162,7 @@ def test_fairness_equals_its_definition_on_a_graph_of_many_components(seed: int,
 # --- the instances of a property, checked at once ---------------------------------------------------------------------
 
 
+@pytest.mark.full
 @pytest.mark.parametrize(
     ("statements", "verdict"),
     [
@@ -247,7 +248,6 @@ CASES = [
 ]
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize(("statements", "verdict"), CASES)
 @pytest.mark.parametrize("most", [0, behaviours.MAX_STEPS])
 def test_a_property(

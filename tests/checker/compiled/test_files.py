@@ -24,7 +24,7 @@ from ..interpreted.models import problem
 from .limits import limit_searches
 from .pieces import LARGE_ARRAYS, output_of
 
-pytestmark = pytest.mark.usefixtures("compiler")
+pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("compiler")]
 on_linux = pytest.mark.skipif(sys.platform != "linux", reason="reads /proc")
 
 # The program prints the number of wrong items, whether files were used, and the bytes that remain in them. Another
@@ -88,6 +88,7 @@ int main() {
 """
 
 
+@pytest.mark.full
 def test_arrays_and_packed_states_keep_their_contents(tmp_path):
     assert output_of(LARGE_ARRAYS + ARRAYS, tmp_path) == ["0", "1", "0"]
 
@@ -113,6 +114,7 @@ Symmetry == Permutations(P)
 CONFIG = "SPECIFICATION Spec CONSTANT P = {a, b} CONSTRAINT Low PROPERTY Holds Fails "
 
 
+@pytest.mark.full
 @pytest.mark.parametrize("more", ["", "SYMMETRY Symmetry"])
 def test_files_change_no_result_of_a_liveness_check(tmp_path, monkeypatch, more):
     monkeypatch.setattr(behaviours, "MAX_STEPS", 0)  # as for a graph that needs files
@@ -129,6 +131,7 @@ def test_files_change_no_result_of_a_liveness_check(tmp_path, monkeypatch, more)
     assert found.stats.usage.disk_bytes > 5 * found.stats.generated // 2
 
 
+@pytest.mark.full(but=["full disk"])
 @pytest.mark.parametrize("fault", ["no folder", "full disk"])
 def test_a_check_that_fits_in_memory_needs_no_files(tmp_path, monkeypatch, fault):
     monkeypatch.setattr(behaviours, "MAX_STEPS", 0)
@@ -164,6 +167,7 @@ def test_a_page_that_cannot_be_read_is_a_disk_error(tmp_path, monkeypatch):
 LARGE = ["--constant", "Wraps=FALSE", "--property", "Fails", "--workers", "2"]
 
 
+@pytest.mark.full
 @on_linux
 def test_a_liveness_check_goes_beyond_memory(tmp_path):
     found = measure("Dials", 6, [*LARGE, "--memory", "110M", "--spill", str(tmp_path)])
@@ -184,6 +188,7 @@ Ends == count[1] = 1 ~> count[1] = 9
 """
 
 
+@pytest.mark.full
 @on_linux
 def test_a_million_components_under_strong_fairness_go_beyond_memory(tmp_path):
     (module := tmp_path / "Flapping.tla").write_text(FLAPPING)
@@ -192,6 +197,7 @@ def test_a_million_components_under_strong_fairness_go_beyond_memory(tmp_path):
     assert (found["verdict"], found["distinct"]) == ("pass", 2_000_000)
 
 
+@pytest.mark.full
 @on_linux
 @pytest.mark.parametrize(
     ("folder", "code", "reason"), [("/proc", 153, "a file in /proc"), ("/dev/shm", 255, "memory too")]
@@ -204,6 +210,7 @@ def test_a_check_beyond_memory_needs_a_disk(folder, code, reason):
     )
 
 
+@pytest.mark.full
 @on_linux
 def test_the_files_have_no_names(tmp_path):
     """So nothing is left of them after `kill -9`."""

@@ -21,7 +21,7 @@ from ...support import worded
 from ..interpreted.models import problem
 from .support import check_on_disk, make_model, verdict_trace_and_counts
 
-pytestmark = [pytest.mark.usefixtures("compiler"), pytest.mark.pinned]
+pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("compiler")]
 
 FILES = Path(__file__).parents[2] / "testdata" / "checkpoints"
 PACKED = {"turn", "last", "ready", "clock", "mail", "parity"}

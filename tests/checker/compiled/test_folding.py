@@ -12,7 +12,7 @@ from comitia.checker.runs.compiled import AutoEngine
 
 from .support import assert_engines_agree, make_model
 
-pytestmark = pytest.mark.usefixtures("compiler")
+pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("compiler")]
 
 MODEL = r"""
 VARIABLE x
@@ -27,7 +27,6 @@ def low_limit(monkeypatch):
     monkeypatch.setattr(folding, "MOST_ENUMERATED", 20)
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize(
     ("large", "is_left", "verdict"),
     [

@@ -15,7 +15,7 @@ from ..interpreted.models import behaviour, problem
 from .limits import limit_searches
 from .pieces import STATES_OF_ONE_WORD, output_of
 
-pytestmark = pytest.mark.usefixtures("compiler")
+pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("compiler")]
 
 MODULE = """---- MODULE Wide ----
 EXTENDS Integers, Sequences
@@ -86,6 +86,7 @@ int main() {
 """
 
 
+@pytest.mark.full
 def test_segments_of_one_log_with_another_between_them(tmp_path: Path) -> None:
     """Regression test: the state queue returned states out of breadth-first order.
 
@@ -116,6 +117,7 @@ int main() {
 """
 
 
+@pytest.mark.full
 @pytest.mark.parametrize(("other", "printed"), [(40, "ok"), (20, "the queue is not in order")])
 def test_overlapping_segments_are_an_internal_error(tmp_path: Path, other: int, printed: str) -> None:
     assert output_of(f"#define OTHER {other}\n{QUEUE}{OUT_OF_ORDER}", tmp_path) == printed.split()

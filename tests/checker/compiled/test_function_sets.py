@@ -15,6 +15,8 @@ from comitia.model.values.sets import FunctionSet, Interval
 
 from ..interpreted.models import problem
 
+pytestmark = pytest.mark.slow
+
 
 def model_of_x_and_y(folder, body):
     module = f"---- MODULE M ----\nEXTENDS Integers, Sequences, FiniteSets\nVARIABLES x, y\n{body}\n====\n"
@@ -50,7 +52,6 @@ Inv == x > 2 => <<x, x>> \in S"""
     assert (result.verdict, result.stats.distinct) == (Verdict.INVARIANT, 21)
 
 
-@pytest.mark.pinned
 @pytest.mark.usefixtures("compiler")
 def test_a_memoised_search_depends_on_each_name_and_keeps_arguments_lazy(tmp_path):
     body = r"""Range(f) == {f[i] : i \in DOMAIN f}
@@ -64,6 +65,7 @@ Inv == y # <<>> => x \subseteq Range(y[1]) /\ Order(Range(y[1])) = y[1]"""
     assert (found.verdict, found.stats.distinct) == (Verdict.PASS, expected.stats.distinct)
 
 
+@pytest.mark.full(but=["<<>>-0"])
 @pytest.mark.usefixtures("compiler")
 @pytest.mark.parametrize(("other", "enumerations"), [("<<>>", 0), ('"none"', 1)])
 def test_a_replay_enumerates_init_only_if_it_cannot_test_it(tmp_path, monkeypatch, other, enumerations):

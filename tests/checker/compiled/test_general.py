@@ -18,7 +18,7 @@ from comitia.checker.targets.catalog import find_target
 from ..interpreted.models import behaviour, problem
 from .support import hand_over_after
 
-pytestmark = pytest.mark.usefixtures("compiler")
+pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("compiler")]
 
 MODULE = r"""---- MODULE Pool ----
 EXTENDS Integers, Sequences, FiniteSets, TLC
@@ -81,7 +81,6 @@ def summary(result):
     return result.verdict, result.violated, result.error and result.error.message, counts, behaviour(result)
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize(
     ("invariant", "first", "second", "verdicts", "translation_count"),
     [
@@ -126,7 +125,6 @@ def test_an_edit_is_translated_again(tmp_path, monkeypatch, translations):
     assert hunt(tmp_path, "Low", {}, shares_code=True)[0] == "invariant"
 
 
-@pytest.mark.pinned
 def test_a_model_that_creates_strings_gets_its_own_code(tmp_path, translations):
     assert hunt(tmp_path, "Sorted", {}, shares_code=True)[:2] == ("invariant", "Sorted")
 
@@ -137,7 +135,6 @@ def test_the_switch_gives_each_configuration_its_own_code(tmp_path, monkeypatch,
     assert not translations
 
 
-@pytest.mark.pinned
 def test_simulations_share_the_code_of_a_hunt_and_keep_their_behaviours(tmp_path, monkeypatch, translations):
     hunt(tmp_path, "Few", {}, shares_code=True)
     monkeypatch.setattr(Unit, "translation", None)
@@ -196,7 +193,6 @@ Apart == step < 8 \/ First # 1 \/ Typed # CHOOSE name \in Names : step > 0
 """
 
 
-@pytest.mark.pinned
 def test_each_kind_of_entry_in_the_table_has_the_interpreters_value(tmp_path, translations):
     """The states show the entries. The configurations give the fields of a record each of their orders."""
     orders = ["{" + ", ".join(f'"{name}"' for name in order) + "}" for order in permutations(["one", "two", "three"])]

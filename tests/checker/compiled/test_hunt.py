@@ -31,7 +31,7 @@ from comitia.model.diagnostics import InputError
 from ...support import worded
 from ..interpreted.models import behaviour, problem, write_model
 
-pytestmark = pytest.mark.usefixtures("compiler")
+pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("compiler")]
 
 MODULE = r"""---- MODULE Counter ----
 EXTENDS Naturals, Sequences, TLC, Json
@@ -83,7 +83,9 @@ def facts(result):
     return result.verdict, result.violated, counts, behaviour(result), result.warnings
 
 
-@pytest.mark.pinned("INIT Init NEXT Next INVARIANT Partial-error-31")
+@pytest.mark.full(
+    but=["INIT Init NEXT Next INVARIANT Begun-invariant-1", "INIT Init NEXT Next INVARIANT Partial-error-31"]
+)
 @pytest.mark.parametrize(
     ("config", "verdict", "length"),
     [
@@ -105,6 +107,7 @@ def test_a_hunt_finds_and_shortens_each_kind_of_failure_on_any_workers(tmp_path,
     assert facts(result) == facts(hunted(problem(tmp_path, config, MODULE), workers=3))
 
 
+@pytest.mark.full(but=["INIT Init NEXT Next PROPERTY Steps"])
 @pytest.mark.parametrize(
     "config", [BUGGY, BUGGY + " CONSTRAINT Low", PLAIN + "PROPERTY Steps", PLAIN + "CONSTRAINT Shallow"]
 )
@@ -124,6 +127,7 @@ def test_finding_nothing_is_no_pass_and_names_what_was_not_checked(tmp_path):
     assert result.warnings == result.unchecked
 
 
+@pytest.mark.full(but=["30"])
 @pytest.mark.parametrize("depth", [1, 30])
 def test_a_hunt_keeps_to_the_depth(tmp_path, depth):
     result = hunted(problem(tmp_path, BUGGY, MODULE), limits=Limits(20_000, depth))
@@ -142,6 +146,7 @@ def test_a_child_that_has_ended_is_replaced(tmp_path, monkeypatch):
     assert numbers == [0, 1, 2]
 
 
+@pytest.mark.full(but=["compiled"])
 @pytest.mark.parametrize("number", ["k", r'atoi("+" \o ToString(k))'], ids=["compiled", "callback"])
 def test_the_replay_orders_strings_as_the_last_child_did(tmp_path, monkeypatch, number):
     module = r"""---- MODULE Counter ----
@@ -182,6 +187,7 @@ def test_a_program_in_the_current_folder_starts(tmp_path, monkeypatch):
         assert child.wait() == 0
 
 
+@pytest.mark.full
 def test_the_command_reports_its_seed_and_refuses_what_it_cannot_do(tmp_path):
     def run(config, *more):
         return CliRunner().invoke(
@@ -195,6 +201,7 @@ def test_the_command_reports_its_seed_and_refuses_what_it_cannot_do(tmp_path):
     assert "a hunt cannot repeat the effect of `RandomElement`" in run("INIT Init NEXT Drawing").stderr
 
 
+@pytest.mark.full
 @pytest.mark.protocol("raft")
 def test_a_hunt_finds_figure_8_of_raft_from_the_initial_state():
     constants = {"DroppedGuards": '{"CommitOwnTerm"}', "MaxTerm": 4}
@@ -223,6 +230,7 @@ def walks_first(monkeypatch):
     monkeypatch.setattr(process.SearchProcess, "answer", answer)
 
 
+@pytest.mark.full(only=["INIT Init NEXT Asserting-a random walk: an assertion failed"])
 @pytest.mark.parametrize(
     ("config", "shown"),
     [
@@ -240,6 +248,7 @@ def test_a_finished_search_has_the_same_result_and_output(tmp_path, walks_first,
     assert "".join(line for line in out.getvalue().splitlines() if "random walk" in line) == shown
 
 
+@pytest.mark.full(only=["stop", "disk", "memory"])
 @pytest.mark.parametrize(
     "ending",
     [
@@ -302,6 +311,7 @@ def test_an_interrupt_does_not_lose_a_violation(tmp_path, monkeypatch, request, 
     assert result.seed == (None if beside else 0)
 
 
+@pytest.mark.full(only=["with_arguments-beside"])
 @pytest.mark.parametrize("beside", [False, True], ids=["alone", "beside"])
 @pytest.mark.parametrize("phase", ["replay", "with_arguments"])
 def test_repeated_interrupts_do_not_lose_a_violation(tmp_path, monkeypatch, request, phase, beside):
@@ -330,6 +340,7 @@ def test_a_hunt_replays_once_and_a_limit_of_the_engine_is_no_counterexample(tmp_
     assert (type(result.error), result.warnings, replay.call_count) == (EngineLimit, (), 1)
 
 
+@pytest.mark.full(but=["0-goes on without walks: too wide"])
 @pytest.mark.parametrize(("fitting", "shown"), [(100, "Early is violated"), (0, "goes on without walks: too wide")])
 def test_an_overflow_makes_the_walks_shallower(tmp_path, monkeypatch, walks_first, fitting, shown):
     genuine = hunt.start_child
@@ -394,7 +405,6 @@ def test_a_violation_that_a_view_hides_is_reported(tmp_path, walks_first, more):
     assert worded(result.warnings)[-1].startswith("VIEW Noise hides")
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize(
     ("view", "is_late", "outcome"),
     [("", True, "killed"), ("VIEW Both", False, "killed"), ("VIEW Both", True, "undecided")],

@@ -19,7 +19,7 @@ from comitia.model.values.core import sequence
 
 from ..interpreted.models import behaviour, problem
 
-pytestmark = pytest.mark.usefixtures("compiler")
+pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("compiler")]
 
 MODULE = """---- MODULE Many ----
 EXTENDS Integers, TLC
@@ -60,6 +60,7 @@ CHECKS = ("INVARIANT Apart", "CONSTRAINT Bound INVARIANT Even Small", "INVARIANT
 LIMITS = (Limits(), Limits(max_states=1), Limits(max_states=37), Limits(max_states=260))
 
 
+@pytest.mark.full
 @pytest.mark.parametrize("init", INITS)
 def test_the_number_of_workers_changes_nothing(tmp_path: Path, init: str, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(search, "INITIAL_TOGETHER", 16)
@@ -85,6 +86,7 @@ def test_a_limit_ends_the_search_among_the_initial_states(tmp_path: Path) -> Non
             assert not folder.exists()
 
 
+@pytest.mark.full
 def test_a_counterexample_needs_no_other_initial_states(tmp_path: Path) -> None:
     """The model has ten million initial states, and the counterexample starts in an early one.
 

@@ -13,7 +13,7 @@ from comitia.checker.runs.interpreted import InterpretedEngine
 
 from ..interpreted.models import behaviour, problem
 
-pytestmark = pytest.mark.usefixtures("compiler")
+pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("compiler")]
 
 MODULE = """---- MODULE Waiting ----
 EXTENDS Integers, Sequences
@@ -65,6 +65,7 @@ def without_layouts(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("comitia.checker.compiled.optimise.layouts.model_layouts", lambda *_: None)
 
 
+@pytest.mark.full
 @pytest.mark.parametrize("next_state", ["Next", "Faulty"])
 def test_counts_and_errors_match_the_interpreter(
     tmp_path: Path, next_state: str, monkeypatch: pytest.MonkeyPatch

@@ -24,6 +24,8 @@ from hypothesis import strategies as st
 from ..interpreted.models import problem
 from .support import verdict_trace_and_counts
 
+pytestmark = pytest.mark.slow
+
 OPTIONS = Options(vacuity=False)
 
 FORMS = r"""---- MODULE Forms ----
@@ -65,7 +67,6 @@ Spec == Init /\ [][Next]_vars
 CONFIG = "CONSTANTS a = a b = b c = c None = None\nSPECIFICATION Spec\nCHECK_DEADLOCK FALSE\n"
 
 
-@pytest.mark.pinned
 @pytest.mark.usefixtures("compiler")
 def test_every_kind_of_value_is_the_same_packed_and_unpacked(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     model = problem(tmp_path, CONFIG, FORMS % "")
@@ -113,7 +114,6 @@ WITHOUT_VALUE = [
 ]
 
 
-@pytest.mark.pinned
 @pytest.mark.usefixtures("compiler")
 def test_predicates_on_packed_values_match_the_interpreter(tmp_path: Path) -> None:
     claims = "\n".join(f"Claim{number} == {predicate}" for number, predicate in enumerate(PREDICATES))
@@ -126,6 +126,7 @@ def test_predicates_on_packed_values_match_the_interpreter(tmp_path: Path) -> No
     assert [one.violated for one in found.violations] == [one.violated for one in expected.violations]
 
 
+@pytest.mark.full(but=["rec.nothing = 0", "mixed[a] = {1}"])
 @pytest.mark.usefixtures("compiler")
 @pytest.mark.parametrize("predicate", WITHOUT_VALUE)
 def test_a_failing_predicate_on_packed_values(predicate: str, tmp_path: Path) -> None:

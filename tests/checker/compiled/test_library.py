@@ -14,7 +14,7 @@ from ...differential.library_expressions import APPLICATIONS, LibraryGenerator
 from ..interpreted.models import behaviour, check, problem
 from ..interpreted.support import BASE_MODULES, expressions_of, value_of
 
-pytestmark = pytest.mark.usefixtures("compiler")
+pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("compiler")]
 
 EXAMPLES = {
     ("Combinatorics", "choose"): ["2", "3"],
@@ -66,6 +66,7 @@ def calls_of(module, names, definitions):
     ]
 
 
+@pytest.mark.full(but=["Bitwise-False", "Combinatorics-False", "Statistics-True"])
 @pytest.mark.parametrize("is_copy", [False, True])
 @pytest.mark.parametrize("module", sorted({module for module, _ in OVERRIDDEN}))
 def test_an_overridden_operator_does_not_depend_on_its_body(tmp_path, module, is_copy):
@@ -83,6 +84,7 @@ def test_an_overridden_operator_does_not_depend_on_its_body(tmp_path, module, is
     assert result.verdict is Verdict.INVARIANT and behaviour(result) == expected
 
 
+@pytest.mark.full
 def test_texts_are_computed_without_the_interpreter(tmp_path, monkeypatch):
     calls = [f"[i \\in step..50 |-> {call}]" for call in TEXTS]
     expected = behaviour(check(model_of_calls(tmp_path, TEXT_MODULES, calls)))
@@ -91,6 +93,7 @@ def test_texts_are_computed_without_the_interpreter(tmp_path, monkeypatch):
     assert result.verdict is Verdict.INVARIANT and behaviour(result) == expected
 
 
+@pytest.mark.full(after=3)
 @pytest.mark.parametrize("run", [check, CompiledEngine().check])
 @pytest.mark.parametrize(
     "call",

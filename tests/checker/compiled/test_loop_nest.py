@@ -14,7 +14,7 @@ from ...differential.generator import guarded_loops
 from ..interpreted.models import problem, summarise
 from .support import assert_engines_agree, make_model
 
-pytestmark = pytest.mark.usefixtures("compiler")
+pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("compiler")]
 
 HEAD = "VARIABLE n\nT == <<2, 1>>\nInit == n = 0\nNext == n < 3 /\\ n' = n + 1\n"
 """`T[3]` fails."""
@@ -53,7 +53,6 @@ def test_no_guard_runs_where_tlc_would_not_run_it(tmp_path):
     assert assert_engines_agree(make_model(tmp_path, HEAD + definitions, f"INVARIANTS {names}")).verdict is Verdict.PASS
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize("formula", FAILING)
 def test_no_error_is_skipped(tmp_path, formula):
     assert (
@@ -61,6 +60,7 @@ def test_no_error_is_skipped(tmp_path, formula):
     )
 
 
+@pytest.mark.full
 def test_loops_that_are_too_long_without_skipping(tmp_path):
     """Each formula has three billion combinations."""
     body = r"""S == 1..(1500 + n)

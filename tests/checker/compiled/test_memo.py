@@ -17,7 +17,7 @@ from comitia.checker.runs.interpreted import InterpretedEngine
 from ..interpreted.models import behaviour, problem
 from .limits import STRESS_FLAGS
 
-pytestmark = pytest.mark.usefixtures("compiler")
+pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("compiler")]
 
 VOTES = """---- MODULE Votes ----
 EXTENDS Integers, FiniteSets, Sequences
@@ -88,7 +88,6 @@ Next == Leave \\/ Return \\/ \\E p \\in P : Send(p) \\/ Take(p)
 """
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize(
     ("limit", "outside", "flags"), [("3", "{}", "-O0"), ("2", "{}", STRESS_FLAGS), ("3", "sent", "-O0")]
 )
@@ -138,7 +137,6 @@ Alike == \\A u \\in V : <<{u}, u>> \\notin edges
 """
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize("invariant", ["Reached", "Some", "Apart", "Alike"])
 @pytest.mark.parametrize("flags", ["-O0", STRESS_FLAGS])
 def test_lookups_and_recursive_calls_are_memoised(
@@ -163,7 +161,6 @@ def test_lookups_and_recursive_calls_are_memoised(
     assert found.stats.generated == expected.stats.generated
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize("more", ["INVARIANT Once", "INVARIANT Short", "INVARIANT Once\nCONSTRAINT Short"])
 @pytest.mark.parametrize("flags", ["-O0", STRESS_FLAGS])
 def test_memoisation_changes_nothing(tmp_path: Path, more: str, flags: str, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -219,7 +216,6 @@ Next == \E p \in {"a", "b"}, v \in 1..2 : Step(p, v)
 """
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize("flags", ["-O0", STRESS_FLAGS])
 def test_updated_items_and_loops_over_arguments_are_cached(tmp_path, flags, monkeypatch):
     """In `[f EXCEPT ![i] = e]`, the value of e may be memoised under a key made of the values that e reads.
@@ -304,6 +300,7 @@ ASSUME TLCSet(1, 0)
 """
 
 
+@pytest.mark.full(but=["Holds Large-pass", "Infinite-error"])
 @pytest.mark.parametrize(
     ("name", "verdict"),
     [
@@ -331,7 +328,6 @@ def test_cached_elements_and_repeated_steps_change_nothing(tmp_path, name, verdi
 ENTRIES = ["grid[i]", "grid[i][j]", "grid[1][j]", "grid[i][1]", "grid[j][i]", "Len(grid)", "Len(grid[i])", "i"]
 
 
-@pytest.mark.pinned
 def test_each_pair_of_entries_has_a_complete_key(tmp_path):
     """A key that lacks an index repeats an earlier value, and so loses a state."""
     pairs = combinations(ENTRIES, 2)

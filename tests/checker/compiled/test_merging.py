@@ -6,7 +6,7 @@ from comitia.checker.runs.compiled import CompiledEngine
 
 from .support import make_model
 
-pytestmark = [pytest.mark.pinned, pytest.mark.usefixtures("compiler")]
+pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("compiler")]
 
 # Each formula reads n, so that compiled code evaluates it. `Merges` has a miss of the cache, and then a hit.
 BODY = r"""INSTANCE TLCExt

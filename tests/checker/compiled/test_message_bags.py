@@ -8,6 +8,8 @@ from comitia.checker.runs.compiled import CompiledEngine
 
 from .support import assert_engines_agree, make_model
 
+pytestmark = pytest.mark.slow
+
 
 def test_keys_are_inserted_in_any_order_and_the_left_value_wins(tmp_path):
     body = r"""VARIABLE bag
@@ -17,6 +19,7 @@ Keeps == [][\A m \in DOMAIN bag : bag'[m] = bag[m]]_bag"""
     assert assert_engines_agree(make_model(tmp_path, body, "PROPERTY Keeps")).stats.distinct == 3**5
 
 
+@pytest.mark.full
 @pytest.mark.parametrize("view", ["", "VIEW View"])
 def test_values_with_and_without_stored_hashes_have_the_same_fingerprints(tmp_path, monkeypatch, view):
     monkeypatch.setenv(DISABLE_VARIABLE, "packed_states")  # a packed value stores no hashes

@@ -11,7 +11,7 @@ from ...differential.generator import mixed
 from ..interpreted.models import problem, summarise
 from .support import assert_engines_agree, make_model
 
-pytestmark = pytest.mark.usefixtures("compiler")
+pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("compiler")]
 
 
 @pytest.mark.parametrize(("others", "verdict"), [("{a, b}", Verdict.PASS), ("{a, t_1}", Verdict.ERROR)])

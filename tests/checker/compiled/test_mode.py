@@ -13,6 +13,8 @@ from comitia.checker.compiled.mode import RULES, Cause, Feature, Mode
 from comitia.checker.control.combinations import conflict
 from comitia.checker.runs import spilling
 
+pytestmark = pytest.mark.slow
+
 MODULE = r"""---- MODULE M ----
 EXTENDS Integers, Sequences, TLC
 CONSTANT P
@@ -84,6 +86,30 @@ def report(engine, options):
     return {key: value for key, value in found.items() if key not in ENGINE_KEYS}
 
 
+@pytest.mark.full(
+    but=[
+        "level+exact",
+        "level+wide",
+        "registers+why",
+        "registers+wide",
+        "registers+disk",
+        "strings+why",
+        "strings+depth-first",
+        "strings+wide",
+        "symmetry+depth-first",
+        "view+why",
+        "view+exact",
+        "liveness+depth-first",
+        "continue+exact",
+        "continue+wide",
+        "coverage+wide",
+        "coverage+disk",
+        "why+depth-first",
+        "depth-first+exact",
+        "depth-first+wide",
+        "wide+checkpoint",
+    ]
+)
 @pytest.mark.parametrize("pair", PAIRS, ids="+".join)
 def test_both_engines_agree_on_each_pair_of_features(pair, tmp_path, monkeypatch):
     first, second = (USES[name] for name in pair)

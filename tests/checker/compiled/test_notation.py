@@ -9,6 +9,8 @@ from comitia.checker.compiled.notation import NotEncodable, Reader, encode
 from comitia.model.values import base, core, sets
 from comitia.model.values.order import set_string_order, string_order
 
+pytestmark = pytest.mark.slow
+
 NAMES = ["m1", "A_1", "a", "b"]
 VALUES: dict[str, Callable[[], base.Value]] = {
     "zero": lambda: 0,

@@ -27,7 +27,7 @@ ENGINES: dict[str, Engine] = {"interpreted": InterpretedEngine(), "compiled": Co
 WHOLE = ("pass", 457, 168, 9)
 """(verdict, generated, distinct, depth) of the complete search. Each stored checkpoint was taken after 30 states."""
 
-pytestmark = pytest.mark.usefixtures("compiler")
+pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("compiler")]
 
 
 def resumed(engine: str, folder: Path, line: bytes, data: bytes) -> list[str]:
@@ -54,7 +54,6 @@ def test_a_search_resumes_from_format_2(tmp_path: Path, engine: str) -> None:
     assert "was begun by an older version of comitia, which missed states or violations" in warning
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize("engine", ENGINES)
 def test_a_search_from_format_2_stays_inconclusive_through_later_checkpoints(tmp_path: Path, engine: str) -> None:
     (tmp_path / FILE).write_bytes(b"".join(stored(engine)))
@@ -102,7 +101,6 @@ def test_a_search_resumes_with_the_hashed_values_of_a_view(tmp_path: Path) -> No
     assert (str(result.verdict), result.stats.generated, result.stats.distinct) == ("pass", 1 + 9 * 512, 512)
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize(
     ("file", "model", "text"),
     [

@@ -13,7 +13,7 @@ from comitia.model.structs import replace
 from ..codegen.support import action_cases, assert_same, compiled, expression_cases, interpreted, lines, plain
 from .support import make_model
 
-pytestmark = [pytest.mark.pinned, pytest.mark.usefixtures("compiler")]
+pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("compiler")]
 
 DEFINITIONS = r"""
 Asks == [type : {"ask"}, from : {a, b}, term : 1..2]

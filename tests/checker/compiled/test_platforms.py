@@ -23,6 +23,8 @@ from comitia.model.caching import CACHE_VARIABLE
 from ...campaigns.disk_search import facts
 from .support import PLAIN, check_on_disk, mail_model
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.fixture
 def zig(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[None]:
@@ -38,6 +40,7 @@ def zig(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[None]:
     assert not list(tmp_path.rglob("libc++.a")), "runtime/zig/library.cpp lacks something that the runtime uses"
 
 
+@pytest.mark.full
 @pytest.mark.parametrize("is_optimised", [False, True])
 def test_zig_replaces_the_systems_compiler(zig, tmp_path, monkeypatch, is_optimised):
     if is_optimised:
@@ -55,6 +58,7 @@ class Translated(BaseException):
     """Carries the C++ out of a check."""
 
 
+@pytest.mark.full
 @pytest.mark.parametrize(
     ("target", "offset", "machine"),  # the field of the Mach-O or ELF header that names the processor
     [

@@ -9,6 +9,8 @@ from comitia.checker.compiled.driver.answer import Answer
 from comitia.checker.compiled.driver.process import CheckpointArguments, SearchProcess
 from comitia.checker.control.interface import Interruption, Limits, SearchFailed
 
+pytestmark = pytest.mark.slow
+
 ANSWER = (
     '{"verdict":"pass","generated":5,"distinct":4,"initial":1,"depth":2,"queue":0,"table_bytes":8,'
     '"least_distance":9,"actions":[[3,2]],"hits":[0,1]}'

@@ -15,7 +15,7 @@ from comitia.checker.runs.run import Run
 from ..interpreted.models import behaviour, problem
 from .pieces import LARGE_ARRAYS, output_of
 
-pytestmark = pytest.mark.usefixtures("compiler")
+pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("compiler")]
 
 # A C++ program that tests the compression of stored states, which works on blocks of states. In word n of a state, 8 *
 # n bits vary from state to state, and each block has those bits at a different position. The states are added in
@@ -58,7 +58,6 @@ int main() {
 """
 
 
-@pytest.mark.pinned
 def test_compressed_states_are_read_as_they_were_written(tmp_path):
     assert output_of(LARGE_ARRAYS + COMPRESSED, tmp_path) == ["69682", "0"]
 
@@ -96,7 +95,6 @@ def collect_recorded_steps(monkeypatch):
     return found
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize("constraint", ["", "CONSTRAINT Low", "ACTION_CONSTRAINT Low"])
 def test_only_redundant_steps_are_omitted(constraint, tmp_path, monkeypatch):
     model = problem(tmp_path, f"SPECIFICATION Spec PROPERTY Known {constraint}", TANGLE)
@@ -117,7 +115,6 @@ def test_only_redundant_steps_are_omitted(constraint, tmp_path, monkeypatch):
     assert len(needed) < 0.8 * len(everything)
 
 
-@pytest.mark.pinned
 def test_more_labels_than_fit_into_a_byte(tmp_path):
     actions = "\n".join(f"A{n} == x = {n} /\\ x' = {(n + 1) % 260}" for n in range(260))
     choice = " \\/ ".join(f"A{n}" for n in range(260))

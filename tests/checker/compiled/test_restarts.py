@@ -23,6 +23,8 @@ from ...support import worded
 from ..interpreted.models import problem
 from .support import hand_over_after
 
+pytestmark = pytest.mark.slow
+
 FAILURES = [
     process.EncodingOverflow,
     process.UnorderedString,
@@ -52,7 +54,6 @@ def report(result):
     return report_object(replace(result, engine="", stats=stats, warnings=warnings), "M")
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize("coverage", [False, True])
 @pytest.mark.parametrize(
     ("failure", "resumes"),
@@ -99,6 +100,7 @@ Wins == <>(\E i \in 1..2 : winner = Name(i))
 """
 
 
+@pytest.mark.full
 def test_an_early_temporal_check_may_ask_for_another_compilation(tmp_path, monkeypatch):
     monkeypatch.setattr(Run, "first_early_check", 3)
     result = CompiledEngine().check(problem(tmp_path, "SPECIFICATION Spec PROPERTY Wins", NAMES))

@@ -6,8 +6,11 @@ import re
 from graphlib import TopologicalSorter
 from pathlib import Path
 
+import pytest
 from comitia.checker.compiled.toolchain.cache_keys import RUNTIME
 from comitia.checker.compiled.toolchain.shared_parts import RUNTIME_UNITS
+
+pytestmark = pytest.mark.slow
 
 LAYERS = ("values", "search", "liveness", "hunt", "runtime")
 """The runtime's folders, lowest first. A file may include only files of its own layer or a lower one."""

@@ -22,7 +22,7 @@ from ...campaigns.disk_search import in_files, on_disk
 from ..interpreted.models import write_model
 from .support import RING
 
-pytestmark = pytest.mark.usefixtures("compiler")
+pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("compiler")]
 
 MODULE = r"""---- MODULE Wide ----
 EXTENDS Integers, Sequences, FiniteSets, TLC
@@ -77,6 +77,7 @@ def check(target: object, options: str = "", code: int = 0) -> None:
     assert result.exit_code == code, result.output
 
 
+@pytest.mark.full
 def test_every_kind_of_search(sanitizer: str, tmp_path: Path) -> None:
     """The searches are one test, so that only one of pytest's workers compiles the runtime."""
     file = write_model(tmp_path, CONFIG + "INVARIANT Early Shown", MODULE)
@@ -97,6 +98,7 @@ def test_every_kind_of_search(sanitizer: str, tmp_path: Path) -> None:
     check(write_model(tmp_path, CONFIG + "SYMMETRY Symmetry INVARIANT Defined", MODULE), code=76)
 
 
+@pytest.mark.full
 def test_instances_at_once_and_lookups_on_disk(sanitizer: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(fairness, "WORTH_SHARING", 0)
     config = "CONSTANT N = 8 SPECIFICATION Spec "
@@ -110,6 +112,7 @@ MAX_STATES = 20_000
 MODELS = [one for one in catalog() if one.verdict in ("pass", "property") and 0 < (one.generated or 0) < MAX_STATES]
 
 
+@pytest.mark.full(but=["address,undefined-service/queries", "thread-service/queries"])
 @pytest.mark.parametrize("model", one_for_each_module(MODELS))
 def test_a_model_of_the_catalog(sanitizer: str, model: CatalogModel) -> None:
     # Hunts would compile the same modules again. `test_every_kind_of_search` covers their runtime.
@@ -133,6 +136,7 @@ int main() {
 """
 
 
+@pytest.mark.full(but=["thread"])
 def test_a_race_and_a_use_after_reset_are_noticed(sanitizer: str, compiler: compilers.Compiler) -> None:
     Path("faulty.cpp").write_text(FAULTY)
     compiler.run("", ["-I", str(cache_keys.RUNTIME), "faulty.cpp", "-o", "faulty"])

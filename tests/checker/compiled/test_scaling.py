@@ -15,6 +15,8 @@ from comitia.model.values.base import FALSE
 
 from ..interpreted.models import check, problem, summarise, write_model
 
+pytestmark = pytest.mark.slow
+
 PLAIN = "INIT Init NEXT Next CHECK_DEADLOCK FALSE\n"
 
 

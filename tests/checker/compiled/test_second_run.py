@@ -37,6 +37,8 @@ from comitia.model.verifying import VERIFY_VARIABLE
 
 from .support import check_on_disk, fail_writing
 
+pytestmark = pytest.mark.slow
+
 FILES = {
     "Base.tla": r"""---- MODULE Base ----
 EXTENDS Integers, Sequences
@@ -197,6 +199,7 @@ def summarise(result: CheckResult) -> str:
     return repr((result.verdict, result.violated, error, counts, result.warnings, result.counterexample))
 
 
+@pytest.mark.full
 @pytest.mark.sampled(10)
 @pytest.mark.parametrize("seed", range(20))
 def test_random_edits(project: Project, seed: int, capfd: pytest.CaptureFixture[str]) -> None:
@@ -231,7 +234,6 @@ def test_an_unchanged_model_is_not_translated_and_keeps_its_warnings(project: Pr
     assert project.stages == []
 
 
-@pytest.mark.pinned
 def test_a_translation_by_other_code_is_not_used(project: Project) -> None:
     """Release 0.8.0 has left wrong translations in users' caches."""
     sources = project.folder / "translator"
@@ -250,6 +252,7 @@ def test_a_translation_by_other_code_is_not_used(project: Project) -> None:
     assert project.stages == ["translate"]
 
 
+@pytest.mark.full
 def test_only_changed_functions_and_their_callers_are_compiled(project: Project) -> None:
     project.check(disabled="packed_states")
     project.check(guard=ONE_AT_A_TIME)
@@ -266,7 +269,6 @@ def test_only_changed_functions_and_their_callers_are_compiled(project: Project)
     assert with_new_compiler.stats.distinct < with_old_compiler.stats.distinct
 
 
-@pytest.mark.pinned
 def test_an_edit_of_an_unnamed_disjunct_leaves_the_next_one_alone(project: Project) -> None:
     """The edit changes Start, and only Finish calls Sum."""
     project.check(actions=r"(Start(w) /\ TRUE) \/ (Finish(w) /\ TRUE)")
@@ -277,7 +279,6 @@ def test_an_edit_of_an_unnamed_disjunct_leaves_the_next_one_alone(project: Proje
     assert "Sum_" not in project.compiled_source
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize("length", [LENGTH_FROM_FILE, LENGTH_FROM_ENVIRONMENT], ids=["file", "environment"])
 def test_data_is_read_again(project: Project, length: str) -> None:
     longer = project.check(length=length, data="2")
@@ -285,7 +286,6 @@ def test_data_is_read_again(project: Project, length: str) -> None:
     assert longer.stats.distinct > shorter.stats.distinct > 0
 
 
-@pytest.mark.pinned
 def test_emitted_code_does_not_depend_on_earlier_runs(project: Project) -> None:
     project.check(actions=WITH_DROP)
     project.check(actions=WITHOUT_DROP)
@@ -294,6 +294,7 @@ def test_emitted_code_does_not_depend_on_earlier_runs(project: Project) -> None:
     assert compiled.translation(project.load(), Options()) == text
 
 
+@pytest.mark.full
 def test_a_cached_search_leaves_a_checkpoint_when_its_disk_fills(project: Project) -> None:
     # Removing an action leaves gaps in the numbering that the generated code keeps between runs.
     project.check(actions=WITH_DROP)
@@ -311,6 +312,7 @@ def test_a_cached_search_leaves_a_checkpoint_when_its_disk_fills(project: Projec
     assert summarise(resumed) == summarise(expected)
 
 
+@pytest.mark.full
 def test_the_interpreter_is_skipped_while_the_search_is_long(project: Project) -> None:
     def poll(handover: CompilerHandover) -> None:
         traversal = handover._run.traversal
@@ -339,6 +341,7 @@ def test_a_verifying_run_is_always_a_first_run(project: Project) -> None:
         assert len(list(project.folder.glob("cache/model-*"))) == runs
 
 
+@pytest.mark.full
 @pytest.mark.usefixtures("compiler")
 def test_the_command_reuses_the_runs_of_a_protocol(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     """Each run is a new process, without patches and without the verifier."""

@@ -23,7 +23,7 @@ from ...support import needs
 from .ranks import RANK_PROGRAM, check_on_ranks
 from .support import VIOLATED, mail_model
 
-pytestmark = [pytest.mark.usefixtures("compiler"), needs("mpi4py")]
+pytestmark = [pytest.mark.full, pytest.mark.usefixtures("compiler"), needs("mpi4py")]
 
 HOSTS = {"one": "10.3.0.1", "two": "10.3.0.2", "three": "10.3.0.3"}
 BRIDGE = "10.3.0.254"

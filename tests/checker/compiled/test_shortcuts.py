@@ -10,7 +10,7 @@ from comitia.checker.runs.compiled import translation
 
 from .support import assert_engines_agree, make_model
 
-pytestmark = pytest.mark.usefixtures("compiler")
+pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("compiler")]
 
 
 QUEUES = r"""
@@ -29,7 +29,6 @@ Empties == []<>(Size = 0)
 """
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize(
     ("config", "verdict"),
     [
@@ -46,7 +45,6 @@ def test_constraints_are_tested_after_the_lookup(tmp_path, config, verdict):
 
 
 @pytest.mark.parametrize("changing", [62, 63, 64, 69])
-@pytest.mark.pinned
 def test_an_invariant_sees_a_change_of_any_word(tmp_path, changing):
     names = [f"x{i}" for i in range(70)]
     own, others = names[changing], ", ".join(names[:changing] + names[changing + 1 :])
@@ -58,6 +56,7 @@ def test_an_invariant_sees_a_change_of_any_word(tmp_path, changing):
     )
 
 
+@pytest.mark.full(after=4)
 @pytest.mark.parametrize(
     ("action", "verdict"),
     [
@@ -132,7 +131,6 @@ Mapped == [][Total(log, n).v >= 14 => UNCHANGED <<Len(log) > 0, n + Len(log)>>]_
 """
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize(
     ("config", "verdict"),
     [
@@ -156,7 +154,6 @@ Exact == \A i \in 0..20, high \in 0..1 : (2^29 * high + i \in s) = (i < Cardinal
     assert assert_engines_agree(make_model(tmp_path, body, "INVARIANT Exact")).verdict is Verdict.PASS
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize(("last", "verdict"), [(6000, Verdict.PASS), (5998, Verdict.PROPERTY)])
 def test_a_wide_level_keeps_its_steps_where_others_leave_the_model(tmp_path, last, verdict):
     body = rf"""
@@ -186,7 +183,6 @@ Failing == Len(log) < 3 \/ 1 \div (27 - log[1].value - log[2].value - log[3].val
 """
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize(
     ("config", "verdict"),
     [
@@ -213,7 +209,6 @@ Refined == [][%s]_<<values, %s>>
 """
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize(
     ("action", "more", "verdict"),
     [
@@ -237,6 +232,7 @@ def test_a_variable_outside_the_mapping_tells_steps_apart(tmp_path):
     assert assert_engines_agree(model).verdict is Verdict.ACTION
 
 
+@pytest.mark.full
 @pytest.mark.parametrize(("bound", "verdict"), [(300, Verdict.PASS), (299, Verdict.PROPERTY)])
 def test_a_property_with_hundreds_of_instances(tmp_path, bound, verdict):
     body = rf"""
@@ -259,6 +255,7 @@ Positive == \A m \in msgs : m.type = "a" /\ m.n # 2 => m.n > 0
 """
 
 
+@pytest.mark.full(only=["[type |-> 1, n |-> 1, more |-> 1]-error", '[type |-> <<"b">>, n |-> 1, more |-> 1]-error'])
 @pytest.mark.parametrize(
     ("more", "verdict"),
     [

@@ -16,7 +16,7 @@ from comitia.checker.runs.run import Engine
 from ..interpreted.models import SPREAD, SPREAD_CONFIG, behaviour, problem
 from .support import simulation_summary
 
-pytestmark = pytest.mark.usefixtures("compiler")
+pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("compiler")]
 
 MODULE = SPREAD.replace(
     "====",
@@ -32,7 +32,14 @@ Failing == Next /\\ (x = 13 => [n \\in {1} |-> n][x] = 1)
 )
 
 
-@pytest.mark.pinned("INIT Again NEXT Next")
+@pytest.mark.full(
+    but=[
+        "INIT Init NEXT Next INVARIANT Partial",
+        "INIT Init NEXT Stuck",
+        "INIT Empty NEXT Next",
+        "INIT Again NEXT Next",
+    ]
+)
 @pytest.mark.parametrize(
     "config",
     [
@@ -77,6 +84,7 @@ def test_a_simulation_continues_in_a_fresh_process(tmp_path: Path, monkeypatch: 
     assert firsts == [0, 300, 600]
 
 
+@pytest.mark.full
 def test_a_simulation_sheds_its_memory(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     module = r"""---- MODULE M ----
 EXTENDS Naturals, Sequences
@@ -123,6 +131,7 @@ Place == x
 """
 
 
+@pytest.mark.full(but=["Rests VIEW Place-property", "Partial-error"])
 @pytest.mark.parametrize(
     ("config", "verdict"),
     [

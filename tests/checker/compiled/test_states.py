@@ -8,7 +8,7 @@ import pytest
 
 from .pieces import STATES_OF_ONE_WORD, output_of
 
-pytestmark = pytest.mark.usefixtures("compiler")
+pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("compiler")]
 
 # C++ code that runs the set of seen states without a search. Workers sometimes yield the processor just before or just
 # after claiming a slot, to provoke races. Setting `is_memory_short` makes the growth of a table fail.
@@ -119,7 +119,6 @@ int main() {
 """
 
 
-@pytest.mark.pinned
 def test_concurrent_insertions_keep_the_least_rank(tmp_path: Path) -> None:
     assert output_of(TABLES + ADDED_AT_ONCE, tmp_path) == ["1000003", "0", "1"]
 
@@ -226,7 +225,6 @@ int main() {
 """
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize(("has_ids", "extra_words"), [(0, 0), (1, 0), (1, 1)])
 def test_the_earlier_levels_hold_exactly_the_merged_states(tmp_path: Path, has_ids: int, extra_words: int) -> None:
     settings = f"#define HAS_IDS {has_ids}\n#define EXTRA_WORDS {extra_words}\n"

@@ -13,6 +13,8 @@ from comitia.checker.runs.interpreted import InterpretedEngine
 
 from ..interpreted.models import problem
 
+pytestmark = pytest.mark.slow
+
 MODULE = r"""---- MODULE Jobs ----
 EXTENDS Integers, FiniteSets, Sequences, TLC
 CONSTANT Workers
@@ -45,6 +47,7 @@ CHECK_DEADLOCK FALSE
 LIVENESS, SYMMETRY = "PROPERTY Rests\n", "SYMMETRY Symmetry\n"
 
 
+@pytest.mark.full(but=["invariant_cache-", "outlining-"])
 @pytest.mark.usefixtures("compiler")
 @pytest.mark.parametrize(
     ("switch", "more"),

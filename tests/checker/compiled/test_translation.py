@@ -20,6 +20,8 @@ from comitia.model.structs import replace
 
 from ..interpreted.models import problem
 
+pytestmark = pytest.mark.slow
+
 PIECES = Translation(
     "namespace specification {",
     [GlobalArray("V", "C", 1), GlobalArray("__thread Memo", "m", 1)],
@@ -122,6 +124,7 @@ def test_a_short_path_is_not_outlined() -> None:
     assert parameters_of(_long_path().statements[1:]) is None
 
 
+@pytest.mark.full(but=["6"])
 @pytest.mark.usefixtures("compiler")
 @pytest.mark.parametrize("shortest_lines", [1, 6, 10_000])
 def test_splitting_and_outlining_change_nothing(

@@ -32,7 +32,7 @@ ENGINES: dict[str, Engine] = {"interpreted": InterpretedEngine(), "compiled": Co
 GOING_ON = Options(keep_going=True)
 COUNTING = replace(GOING_ON, coverage=True)
 
-pytestmark = pytest.mark.usefixtures("compiler")
+pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("compiler")]
 
 
 def locks(config: str = "Locks.cfg") -> Problem:
@@ -79,6 +79,7 @@ OLD_FILES = [
 ]
 
 
+@pytest.mark.full(but=["symmetry", "interpreted"])
 @pytest.mark.parametrize(("name", "engine", "config", "options"), OLD_FILES, ids=[row[0] for row in OLD_FILES])
 def test_format_3_resumes(tmp_path: Path, name: str, engine: str, config: str, options: Options) -> None:
     shutil.copy(FILES / f"format-3-{name}.checkpoint", tmp_path / FILE)
@@ -124,7 +125,6 @@ def renumber_generated_code(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(Unit, "translation", reversed_translation)
 
 
-@pytest.mark.pinned
 def test_other_numbers_of_labels_and_points(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     save("compiled", locks(), tmp_path / "new", COUNTING)
     shutil.copy(FILES / "format-3-coverage.checkpoint", tmp_path / FILE)

@@ -11,7 +11,7 @@ from comitia.checker.operators import ROWS
 
 from ..codegen.support import assert_same, compiled, expression_cases, interpreted, lines
 
-pytestmark = [pytest.mark.pinned, pytest.mark.usefixtures("compiler")]
+pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("compiler")]
 
 # The variable n is always 1. Reading it keeps the operands from being evaluated before the search.
 DEFINITIONS = r"""

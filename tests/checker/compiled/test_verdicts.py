@@ -13,7 +13,7 @@ from ..codegen.support import expectations, lines
 from ..interpreted.models import summarise
 from .support import assert_engines_agree, make_model
 
-pytestmark = [pytest.mark.pinned, pytest.mark.usefixtures("compiler")]
+pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("compiler")]
 
 
 ALL_VIOLATIONS = Options(keep_going=True, vacuity=False)

@@ -7,7 +7,7 @@ from comitia.checker.results.check_result import Verdict
 
 from .support import assert_engines_agree, make_model
 
-pytestmark = pytest.mark.usefixtures("compiler")
+pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("compiler")]
 
 CONFIG = "CONSTANTS Node = {a, b, c} None = None\nSYMMETRY Symmetry\nVIEW View\n"
 VOTES = r"""
@@ -43,6 +43,7 @@ def test_the_name_of_a_hidden_variable_decides_whether_it_splits_views(tmp_path,
     assert (result.verdict, result.stats.distinct) == (Verdict.PASS, distinct)
 
 
+@pytest.mark.full(after=3)
 @pytest.mark.parametrize(
     ("value", "verdict"),
     [

@@ -14,7 +14,7 @@ from comitia.checker.runs.compiled import CompiledEngine
 
 from ..interpreted.models import check, problem, summarise
 
-pytestmark = pytest.mark.usefixtures("compiler")
+pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("compiler")]
 
 TASKS = r"""
 #include "search/workers.cpp"
@@ -76,6 +76,7 @@ Next == \/ i < 8300 /\ i' = i + 1 /\ k' \in IF i % 50 < 2 THEN 1..30 ELSE {0}
 """
 
 
+@pytest.mark.full
 def test_narrow_levels_give_the_same_result_with_any_workers(tmp_path: Path) -> None:
     model = problem(tmp_path, "INIT Init NEXT Next", NARROW)
     expected, results = summarise(check(model)), [CompiledEngine(workers).check(model) for workers in (1, 4)]

@@ -78,6 +78,7 @@ def check(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Check:
     return check
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("first", "second", "log"),
     [
@@ -93,6 +94,7 @@ def test_the_files_of_a_run_are_merged(check: Check, first: str, second: str, lo
     assert [check({first: A, second: text}, log).exit_code for text in (LATE, B)] == [0, 1]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("logs", "log", "reason", "exclusion"),
     [
@@ -223,6 +225,7 @@ def test_a_long_log_is_read_in_small_pieces(tmp_path: Path, monkeypatch: pytest.
     assert (len(batches), batches[-1].account.gaps) == (11, ())
 
 
+@pytest.mark.slow
 def test_each_marker_keeps_its_traces_and_settings(pytester: pytest.Pytester, check: Check) -> None:
     check({"x.log": A + "hi\n"})
     marker = '@pytest.mark.comitia("run", spec="Door.tla", strict={})\n'.format
@@ -234,6 +237,7 @@ def test_hexadecimal_edn() -> None:
     assert edn.parse("[0x1F -0XaN 0xg]")[0] == [31, -10, "0xg"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("logs", "log", "missed"),
     [
@@ -271,6 +275,7 @@ def test_each_part_is_read_once_and_in_order(check: Check, older: tuple[str, str
     assert check(logs, LOGS + 'order = "file"').exit_code == 0
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("early", "late", "stated"),
     [
@@ -322,6 +327,7 @@ def test_an_existing_name_is_no_pattern(check: Check) -> None:
     assert Judge("Door.tla").traces(["run/[1].log"]) == [Path("run/[1].log")]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("log", ["", '[log]\nformat = "trace"\nfiles = "*.ndjson"'])
 @pytest.mark.parametrize("name", ["b.json", "b.log", "a.ndjson.1", "more/b", "../linked/b.ndjson"])
 def test_no_trace_in_a_folder_is_skipped(check: Check, name: str, log: str) -> None:
@@ -353,7 +359,7 @@ def make_paths(names: str) -> None:
             path.touch()
 
 
-@pytest.mark.pinned
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("good", "others", "missing"),
     [

@@ -79,6 +79,7 @@ def lock_mapping(log: str) -> str:
     return Path("Lock.trace.toml").read_text().replace("[log]", f"[log]\n{log}")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("folder", "arguments", "code", "text"), CASES, ids=[" ".join(case[:2]) for case in CASES])
 def test_a_file_and_a_followed_stream_get_the_right_verdict(enter, folder, arguments, code, text) -> None:
     enter(folder)
@@ -90,6 +91,7 @@ def test_a_file_and_a_followed_stream_get_the_right_verdict(enter, folder, argum
         assert run(f"--follow {arguments.replace(name, '-', 1)}", Path(name).read_bytes()).exit_code == code
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("log", "line", "plain", "strict"),
     [
@@ -119,6 +121,7 @@ def test_every_line_is_accounted_for(enter, log: str, line: str, plain: int, str
     assert (run(arguments).exit_code, run(f"{arguments} --strict").exit_code) == (plain, strict)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("line", "code"),
     [
@@ -216,6 +219,7 @@ def test_the_verdict_does_not_wait_for_hints(enter) -> None:
     assert "ran out of time" in run(f"{L} red.log --hint-seconds 1e-9").stdout
 
 
+@pytest.mark.slow
 def test_the_plugin_fails_every_test_that_records_a_broken_run(pytester: pytest.Pytester) -> None:
     shutil.copytree(TESTDATA / "cases", pytester.path, dirs_exist_ok=True)
     result = pytester.runpytest("pytest/recording_tests.py", "-p", "no:cacheprovider")

@@ -9,6 +9,7 @@ from __future__ import annotations
 import json
 from typing import Any
 
+import pytest
 from comitia.checker.conformance.diagnosis.refusal import Kind
 from comitia.checker.conformance.reports.json_data import result_object
 from comitia.checker.conformance.reports.text import text_report
@@ -70,6 +71,7 @@ def test_a_value_set_by_a_silent_step_names_the_next_event() -> None:
     assert "way = {}  (set by Lose before event 2)" in text
 
 
+@pytest.mark.slow
 def test_a_search_that_ends_at_its_bound_names_the_event_and_its_guard() -> None:
     events = [event("Open", c="ann"), event("Send", c="bob", w=1), event("Open", c="ann")]
     result = validate(trace_of(*events), "[silent]\nLose = 9\nSend = 9", max_steps=50)

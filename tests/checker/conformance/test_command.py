@@ -178,6 +178,7 @@ def test_a_variable_is_observed_if_any_trace_of_the_job_observes_it(folder: Path
     assert [entry["trace"] for entry in json.loads(job.stdout)["traces"]] == ["good.ndjson", "open.ndjson"]
 
 
+@pytest.mark.full(but=["1"])
 @pytest.mark.parametrize("workers", ["1", "2"])
 def test_a_warning_of_many_traces_is_printed_once(folder: Path, workers: str) -> None:
     names = [f"run{number}.ndjson" for number in range(12)]
@@ -191,6 +192,7 @@ def test_a_warning_of_many_traces_is_printed_once(folder: Path, workers: str) ->
     assert "\nbad.ndjson:2:1: does not conform" in result.stdout and "run0.ndjson" not in result.stdout
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("cause", "reason"),
     [(KeyboardInterrupt, "interrupted after 1 of 2"), (MemoryError, "failed after 1 of 2"), (None, "coverage")],

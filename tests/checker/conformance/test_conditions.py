@@ -25,6 +25,7 @@ def test_a_message_is_identified_by_one_field():
     assert not [warning for warning in worded(result.warnings) if "`p`" in warning]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("stock", "weight"), [(1, 2), (5, 5)])
 def test_a_different_message_does_not_match(stock, weight):
     trace = trace_of(*SENT, event("Delivered", {"stock[ann]": stock}, c="ann", weight=weight), constants=ROOM)

@@ -10,8 +10,6 @@ from click.testing import CliRunner
 from comitia.checker.commands.cli import main
 from comitia.checker.commands.validate import validate as command
 
-pytestmark = pytest.mark.pinned
-
 SPEC = r"""---- MODULE Votes ----
 EXTENDS FiniteSets, Naturals
 CONSTANTS Client, Term
@@ -95,6 +93,7 @@ def test_a_set_that_is_fixed_is_not_collected():
     assert "list the real one under [constants]" in run("vote ann", top='constants_from = "Votes.cfg"').stderr
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "guard",
     [
@@ -182,6 +181,7 @@ def test_a_formula_of_the_configuration_that_cannot_apply_is_a_doubt(name, top):
     assert result.exit_code and f"SPECIFICATION {name} of Range.cfg was not used" in result.stdout
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("formulas", ["INIT Init NEXT Next", ""])
 @pytest.mark.parametrize(("name", "other"), [("Next", "Strict"), ("Init", "Five")])
 def test_an_override_of_a_formula_is_a_doubt_unless_the_mapping_names_the_formulas(formulas, name, other):

@@ -66,6 +66,7 @@ def test_each_trace_is_recorded_separately() -> None:
     assert validator.validate(SOME, covering=True).coverage == first
 
 
+@pytest.mark.slow
 def test_files_are_merged_and_compared_with_a_minimum(folder: Path) -> None:
     base = ("--spec", "Courier.tla")
     for name in ("some", "all"):
@@ -117,6 +118,7 @@ def test_mutants_of_unobserved_values_survive(folder: Path) -> None:
     assert "accepted: `w` of `Send`, value changed: all.ndjson:3 (1 -> 2)" in result.stdout
 
 
+@pytest.mark.slow
 @given(st.integers(0, 2**32), st.booleans())
 def test_a_mutant_differs_in_one_place(seed: int, is_ordered_in_part: bool) -> None:
     trace = ALL

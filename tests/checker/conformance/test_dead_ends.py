@@ -91,6 +91,7 @@ def test_the_time_limit_leaves_the_dead_end_in_all_reports(monkeypatch):
     assert trace["exercised"]["traces"] == 0
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("action", "shown"),
     [
@@ -124,6 +125,7 @@ def test_a_rule_is_shown_for_the_closest_choice():
     assert "| sent = n" in validate([WRONG]).stdout
 
 
+@pytest.mark.full(but=["killpg-SIGTERM-143"])
 @pytest.mark.parametrize(("kill", "name", "code"), [("kill", "SIGALRM", 3), ("killpg", "SIGTERM", 143)])
 def test_stopped_workers_leave_their_dead_ends_in_the_reports(kill, name, code):
     Path("Ping.tla").write_text(SPEC.replace("sent < 20", "sent < 99"))

@@ -66,6 +66,7 @@ def trace(case: Case) -> Trace:
     return trace_of(*case.events, constants=case.constants)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", CASES)
 def test_the_report_matches_its_golden_file(name: str, regenerate: bool) -> None:
     case = CASES[name]

@@ -58,6 +58,7 @@ def subject() -> Subject:
     return Subject(module, mapping_of(""), parse_trace(Source("run.ndjson", TRACE)))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", ACTIONS)
 def test_the_steps_of_an_action_are_those_that_next_takes(subject: Subject, name: str) -> None:
     action = subject.module.definitions[name]

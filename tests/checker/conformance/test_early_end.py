@@ -11,7 +11,6 @@ from comitia.checker.conformance.batch import Judge
 from .bank import BANK, MAPPING, OVERDRAWN, judge_run, write_run
 from .support import short_segments
 
-pytestmark = pytest.mark.pinned
 STOP = '[waivers]\nNoOverdraft = { stop = true, reason = "credit" }\n'
 NARROW = STOP.replace("stop", "where = 'amount < 10 /\\ c \\in open', stop")
 LATE = f"{OVERDRAWN}; ann take 50"
@@ -28,6 +27,7 @@ def validate(*arguments):
     return CliRunner().invoke(command, [*arguments, "--spec", "Bank.tla", "--workers", "1"])
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("mode", ["whole", "segments", "follow"])
 @pytest.mark.parametrize("open_amount", [False, True], ids=["forced", "choices"])
 def test_a_run_is_judged_up_to_its_stop(mode, open_amount, monkeypatch):
@@ -72,6 +72,7 @@ def test_a_stop_does_not_excuse_an_invariant_that_the_same_event_breaks():
     assert judge_run("ann open; ann take 5", STOP).rules == ["SmallDebts"]
 
 
+@pytest.mark.slow
 def test_other_faults_are_still_refused():
     assert judge_run(LATE, NARROW).exit_code == 0
     assert judge_run("ann open; ann pay 1; ann take 50", NARROW).rules == ["NoOverdraft"]

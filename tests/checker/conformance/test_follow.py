@@ -43,7 +43,7 @@ def follow(text: str, *arguments: str) -> Result:
     return CliRunner().invoke(main, command, input=text, catch_exceptions=False)
 
 
-@pytest.mark.pinned
+@pytest.mark.slow
 @settings(max_examples=sample_size(60), deadline=None)
 @given(st.lists(st.sampled_from([OPEN, SHUT, SEND, DELIVER]), min_size=1, max_size=9), st.sampled_from(MAPPINGS))
 def test_the_verdict_equals_that_of_the_finished_trace(events: list[dict[str, object]], mapping: str) -> None:
@@ -118,6 +118,7 @@ def followed(*arguments: str) -> subprocess.Popen[str]:
     return subprocess.Popen(command, stdout=subprocess.PIPE, text=True)
 
 
+@pytest.mark.slow
 def test_a_file_that_grows(folder: Path) -> None:
     header, *lines = trace_of(*[OPEN, SHUT] * 3).source.text.split("\n")
     path = folder / "run.ndjson"
@@ -132,6 +133,7 @@ def test_a_file_that_grows(folder: Path) -> None:
     assert process.returncode == 0
 
 
+@pytest.mark.slow
 def test_each_run_is_reported_as_soon_as_it_is_decided(folder: Path) -> None:
     good, bad = folder / "good.ndjson", folder / "bad.ndjson"
     good.write_text(trace_of(OPEN, SHUT).source.text + "\n")

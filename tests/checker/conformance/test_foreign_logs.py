@@ -16,6 +16,8 @@ from comitia.checker.conformance.spec_lookup import SPECS
 
 from .support import SHORT_RUNS, short_segments
 
+pytestmark = pytest.mark.slow
+
 LOG = '{"event": "bootstrapped", "node": "a", "term": 0, "index": 0, "voters": ["a"]}\n'
 HEADER = '{"kind": "header", "format": 1, "spec": "Raft", "constants": {}}\n'
 CHOICE = "specification: raft/RaftGeneral, chosen because"
@@ -102,7 +104,7 @@ def validate_lines(lines, spec="raft", **options):
 CAMPAIGN = [state("a", 0), state("a", 1, "candidate", vote="a")]
 
 
-@pytest.mark.pinned("idle joiner")
+@pytest.mark.full(but=["events", "idle joiner"])
 @pytest.mark.parametrize(
     ("lines", "code", "text"),
     [
@@ -120,7 +122,6 @@ def test_a_refused_log_without_any_founder_is_malformed(lines, code, text):
         assert result.exit_code == code and text in result.report, result.report
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize(
     ("config", "constants", "nil"),
     [("", "", "Nil \\notin STRING"), ("CONSTANT Nil = 0", "", "Nil = 0"), ("", 'Nil = "NoVote"', 'Nil = "NoVote"')],
@@ -135,6 +136,7 @@ def test_extends_supplies_the_constants_that_nothing_else_gives(config, constant
     assert result.exit_code == 0, result.report
 
 
+@pytest.mark.full
 def test_similar_warnings_of_one_trace_are_not_counted_as_traces():
     refused = [state(1, 0, voters=[1, 2, 3]), state(1, 0) | {"commit": 1}]
     Path("runs/1.log").write_text("\n".join(map(json.dumps, refused)))

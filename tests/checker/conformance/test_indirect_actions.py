@@ -47,7 +47,7 @@ def validate_step(folder, next_action, n, after, action="Add"):
     )
 
 
-@pytest.mark.pinned
+@pytest.mark.slow
 @pytest.mark.parametrize("next_action", NEXT_ACTIONS)
 def test_only_the_steps_of_next_conform(tmp_path, next_action):
     assert validate_step(tmp_path, next_action, 2, 2).verdict is Verdict.CONFORMS

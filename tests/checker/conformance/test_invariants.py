@@ -17,6 +17,8 @@ from comitia.model.source import Source
 from comitia.model.values import Value, record, sequence
 from comitia.model.values.persistent_sets import PersistentSet
 
+pytestmark = pytest.mark.slow
+
 MODULE = """---- MODULE Post ----
 EXTENDS Naturals, FiniteSets, Sequences
 VARIABLES sent, seen, low, log
@@ -107,7 +109,6 @@ def random_changes(random: Random, kinds: str) -> Iterator[Change]:
             yield lambda state, node=node, kept=kept, older=older: (*state[:3], written(state[3], node, kept, older))
 
 
-@pytest.mark.pinned
 @pytest.mark.sampled(12)
 @pytest.mark.parametrize("seed", range(12))
 def test_all_violations_are_found(seed: int, tmp_path: Path) -> None:

@@ -41,6 +41,7 @@ def trace(tmp_path, monkeypatch):
     return {**document, "states": [{"count": one["count"], "last": one["last"]} for one in document["states"]]}
 
 
+@pytest.mark.slow
 def test_each_state_must_follow_from_the_one_before(trace):
     for order, code in (("0", 0), ("001123", 0), ("1234", 1), ("1", 1), ("0134", 1), ("01243", 1)):
         assert validate({**trace, "states": [trace["states"][int(at)] for at in order]}).exit_code == code, order
@@ -54,6 +55,7 @@ def test_parameters_are_constants_and_quints_metadata_is_skipped(trace):
         assert validate(document).exit_code == code
 
 
+@pytest.mark.slow
 def test_a_malformed_document_is_refused(trace):
     first, second, *_ = trace["states"]
     for document, message in (
@@ -85,6 +87,7 @@ def hidden_codes(tmp_path, edges, documents):
         yield validator.validate(validator.read(tmp_path / "t.json"), explained=False).exit_code
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(12))
 def test_hidden_variables_and_loops_agree_with_a_direct_simulation(tmp_path, seed):
     random = Random(seed)
@@ -103,6 +106,7 @@ def test_hidden_variables_and_loops_agree_with_a_direct_simulation(tmp_path, see
     assert list(hidden_codes(tmp_path, edges, documents)) == expected
 
 
+@pytest.mark.slow
 def test_a_loop_must_go_on_for_ever(tmp_path):
     for rounds in (1, 20):
         chain = [((h % 2, h), (1 - h % 2, h + 1)) for h in range(2 * rounds)]
@@ -118,6 +122,7 @@ def test_a_loop_whose_hidden_variables_never_repeat_is_inconclusive(trace):
     assert result.exit_code == 3 and "do not repeat" in result.output
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("option", ["--json", "--junit", "--coverage-out"])
 def test_a_report_replaces_an_earlier_report_but_no_trace(trace, option):
     before = Path("run.itf.json").read_text()

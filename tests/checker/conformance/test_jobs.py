@@ -22,8 +22,6 @@ from comitia.checker.control import forks
 from comitia.checker.control.notices import warn
 from comitia.model.warning_kinds import Notice, WarningKind
 
-pytestmark = pytest.mark.pinned
-
 SPEC = r"""---- MODULE Counter ----
 EXTENDS Naturals
 VARIABLE x
@@ -68,6 +66,7 @@ def reports(options=""):
     return result.exit_code, *(re.sub(r'"seconds": [\d.e-]+|[\d.]+ s\b|[\d,]+ events/s', "", text) for text in texts)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("settings", "options", "in_parent"),
     [
@@ -112,6 +111,7 @@ def test_a_job_gets_the_workers_that_its_rest_pays_for(worker_seconds, count, mo
     assert list(workers.validate_all(str, paths, 8, [], warms_up=True)) == [str(paths[0]), (9, count)]
 
 
+@pytest.mark.slow
 def test_new_interpreters_give_the_same_reports(monkeypatch):
     write_runs(*RUNS)
     monkeypatch.setattr(forks, "IS_POSIX", False)
@@ -188,6 +188,7 @@ def test_an_error_of_the_system_in_a_worker_ends_the_job(monkeypatch):
     assert together.exit_code == alone.exit_code != 0 and "the disk has gone" in together.output
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGKILL])
 def test_no_worker_survives_the_command(number):
     Path("Counter.tla").write_text(SPEC.replace("x > 0", r"(\A i \in 1..1000000000 : i > x)"))

@@ -98,6 +98,7 @@ leaving = '^leaving \\(was (?P<state>\\w+)\\)'
 """
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("lines", "log", "ignored"),
     [(JSON_LINES, "", 4), (LOGFMT, 'format = "logfmt"', 2), (TEXT, PATTERNS, 1)],
@@ -224,6 +225,7 @@ def test_the_files_of_a_run(tmp_path: Path) -> None:
         runs([tmp_path / "none"], log)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("log", ['time = "ts"', ""])
 def test_logs_of_several_nodes_whose_clocks_differ(log: str, tmp_path: Path) -> None:
     """Validation may reorder two events whose timestamps differ by less than the configured clock skew.

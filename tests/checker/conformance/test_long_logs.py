@@ -16,6 +16,8 @@ from comitia.checker.conformance.validation import Validator
 from comitia.model.modules.loader import load_module
 from comitia.model.source import Source
 
+pytestmark = pytest.mark.slow
+
 MODULE = r"""---- MODULE Ledger ----
 EXTENDS Naturals, Sequences
 VARIABLES log, known
@@ -120,6 +122,7 @@ def _run(random: Random) -> tuple[list[dict[str, Any]], dict[str, int]]:
     return events, first
 
 
+@pytest.mark.full(but=["1", "3", "4", "6"])
 @pytest.mark.parametrize("seed", range(8))
 def test_the_first_state_that_breaks_an_invariant_is_found(seed: int, tmp_path: Path) -> None:
     events, first = _run(Random(seed))

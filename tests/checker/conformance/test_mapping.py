@@ -184,6 +184,7 @@ def test_a_key_without_effect_gets_a_warning_that_strict_allows(text: str, key: 
     assert result.exit_code == 0 and warning not in result.gaps
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("settings", "keys"),
     [

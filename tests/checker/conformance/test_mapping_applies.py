@@ -52,6 +52,7 @@ def check(folder: Path, lines: list[dict | str], got: str = FROM, top: str = "",
     return validator.validate(validator.read(folder if "folder" in log else folder / "a.log"))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", ["r1", "node-1"])
 @pytest.mark.parametrize("text", [r"$from \in yes", r"$node \in yes", r"{$from}=yes", r"$all[1] \in yes"])
 @pytest.mark.parametrize("holds", [True, False])
@@ -61,6 +62,7 @@ def test_a_placeholder_in_an_expression_is_renamed(tmp_path, name, text, holds):
     assert (result.verdict is Verdict.CONFORMS) == holds
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("got", [FROM, "args = { m = '*' }", "where = '/\\ m.ok \\* comment'"])
 @pytest.mark.parametrize("node", ["r1", "r2"])
 def test_node_is_constrains_an_argument_that_is_not_given(tmp_path, got, node):
@@ -147,6 +149,7 @@ def test_a_key_may_be_a_computed_string(tmp_path, key):
     assert validate(trace_of(event(obs={"f[k1]": 1})), module=tmp_path / "Courier.tla").verdict is Verdict.CONFORMS
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "where",
     [

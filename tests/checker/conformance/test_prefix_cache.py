@@ -63,6 +63,7 @@ def _outcome(test: Callable[..., bool], *states: State) -> bool | None:
         return None
 
 
+@pytest.mark.slow
 @pytest.mark.sampled(3)
 @pytest.mark.parametrize("seed", range(3))
 def test_each_formula_has_its_plain_value(seed: int, tmp_path: Path) -> None:

@@ -27,7 +27,6 @@ def run(pytester, tests, *options):
     return pytester.runpytest("--comitia-keep=kept", *options)
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize("policy", ["all", "none"])
 def test_the_report_follows_the_failed_assertion(pytester, policy):
     tests = """
@@ -52,7 +51,7 @@ def test_expected(buffered):
     assert [path.read_text() for path in sorted((pytester.path / "kept").iterdir())] == [BAD, GOOD]
 
 
-@pytest.mark.pinned
+@pytest.mark.slow
 @pytest.mark.parametrize("option", ["--tb=auto", "--tb=line", "--show-capture=no"])
 def test_each_kind_of_failure_shows_its_report_once(pytester, option):
     tests = """
@@ -81,6 +80,7 @@ def test_expected(written): assert 0
     assert [path.read_text() for path in (pytester.path / "kept").iterdir()] == [BAD] * 4
 
 
+@pytest.mark.slow
 def test_a_run_that_was_never_written_is_not_said_to_be_kept(pytester):
     result = run(pytester, "def test_silent(comitia_run): pass\ndef test_failed(comitia_run): assert 0")
     result.assert_outcomes(failed=2)

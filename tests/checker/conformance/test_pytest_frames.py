@@ -5,7 +5,7 @@ import re
 import pytest
 
 pytest_plugins = ["pytester"]
-pytestmark = pytest.mark.pinned
+pytestmark = pytest.mark.slow
 
 TESTS = """
 import comitia

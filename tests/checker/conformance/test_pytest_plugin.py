@@ -28,6 +28,7 @@ def folder(pytester: pytest.Pytester) -> pytest.Pytester:
     return pytester
 
 
+@pytest.mark.slow
 def test_a_folder_gives_one_test_for_each_trace(folder: pytest.Pytester) -> None:
     result = folder.runpytest("--comitia-traces", "runs", "--comitia-spec", "Courier.tla", "-v")
     result.assert_outcomes(passed=1, failed=1)
@@ -56,7 +57,6 @@ def test_a_folder_without_logs_is_a_usage_error(folder):
     result.stderr.fnmatch_lines(["ERROR: --comitia-traces: * there is no log in the folder void"])
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize(
     ("target", "names"),
     [
@@ -83,7 +83,6 @@ def test_a_target_means_what_it_does_for_a_command_in_its_folder(target, names, 
     assert find_module(target_from(project, target), "", SPECS).resolve() == expected
 
 
-@pytest.mark.pinned
 def test_a_source_folder_does_not_hide_a_protocol(folder):
     folder.mkpydir("raft")
     folder.makeini("[pytest]\ncomitia_spec = raft")
@@ -138,6 +137,7 @@ def test_a_marker_gives_one_test_for_each_trace(folder: pytest.Pytester) -> None
     result.stdout.fnmatch_lines(["*::test_recorded[[]runs/good.ndjson] PASSED*", "*this one does not*"])
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("marker", "parameter", "message"),
     [
@@ -154,6 +154,7 @@ def test_a_misused_marker_is_an_error(folder: pytest.Pytester, marker: str, para
     assert message in result.stdout.str() + result.stderr.str()
 
 
+@pytest.mark.slow
 def test_the_recorded_run_is_validated_after_the_test(folder: pytest.Pytester) -> None:
     folder.makepyfile(
         f"""
@@ -181,12 +182,14 @@ def test_the_recorded_run_is_validated_after_the_test(folder: pytest.Pytester) -
     assert kept.read_text() == BAD
 
 
+@pytest.mark.slow
 def test_loading_the_plugin_imports_no_heavy_modules() -> None:
     program = "import sys, comitia.checker.conformance.pytest_plugin; print(*sys.modules)"
     loaded = subprocess.run([sys.executable, "-c", program], capture_output=True, text=True, check=True).stdout.split()
     assert not {"lark", "numpy", "z3", "click", "comitia.model", "comitia.checker.commands.cli"} & set(loaded)
 
 
+@pytest.mark.slow
 def test_a_setting_limits_the_steps_of_a_search(folder):
     events = [event("Open", c="ann"), event(), event("Open", {"door[bob]": "shut"}, c="bob")]
     (folder.path / "long.ndjson").write_text(trace_of(*events).source.text)
@@ -195,7 +198,7 @@ def test_a_setting_limits_the_steps_of_a_search(folder):
     assert "not a whole number" in str(folder.runpytest(*arguments, "comitia_max_steps=many").stderr)
 
 
-@pytest.mark.pinned("0")
+@pytest.mark.slow
 @pytest.mark.parametrize("workers", [0, 1])
 def test_a_verdict_in_the_teardown_is_a_failure_in_junit_and_a_broken_fixture_an_error(folder, workers):
     folder.makepyfile(

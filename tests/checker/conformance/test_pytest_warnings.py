@@ -39,7 +39,7 @@ def folder(pytester):
     return pytester
 
 
-@pytest.mark.pinned("error")
+@pytest.mark.full(but=["error"])
 @pytest.mark.parametrize(
     "options", ["-W error", "-W error -p no:warnings", "-W error -n 1"], ids=["error", "no-plugin", "xdist"]
 )
@@ -55,13 +55,13 @@ def test_the_summary_lists_the_warnings_and_no_test_fails(folder, options):
     )
 
 
+@pytest.mark.slow
 def test_the_section_can_be_removed(folder):
     result = folder.runpytest_subprocess("-p", "no:comitia-warnings")
     result.assert_outcomes(passed=2)
     result.stdout.no_fnmatch_line("*never enabled*")
 
 
-@pytest.mark.pinned
 def test_the_report_has_the_advice_and_only_strict_fails(folder):
     lenient = comitia.check("Store.tla")
     assert lenient and f"\nwarning: {lenient.warnings[0]}\n" in lenient.report

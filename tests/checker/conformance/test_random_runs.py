@@ -8,8 +8,9 @@ import pytest
 
 from ...campaigns.validation import RUNS, run_block
 
+pytestmark = pytest.mark.slow
 
-@pytest.mark.pinned
+
 @pytest.mark.sampled(5)
 @pytest.mark.parametrize("seed", range(5))
 def test_every_mode_gives_the_verdict_of_the_reference(seed: int, tmp_path: Path) -> None:

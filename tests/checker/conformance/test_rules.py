@@ -85,6 +85,7 @@ def test_only_a_guard_or_an_invariant_can_be_waived(name):
     assert result.exit_code == 2 and "cannot be waived" in result.report
 
 
+@pytest.mark.slow
 def test_continue_lists_every_rule_and_a_folder_is_grouped_by_rule():
     Path("runs").mkdir()
     write_run("bob pay 1; bob pay 1; ann open; ann take 1; ann take 20", name="runs/0.ndjson")
@@ -113,7 +114,6 @@ def test_a_run_that_ends_too_early_is_inconclusive():
     assert [judge_run(script, is_strict=True).exit_code for script in ("ann open; ann close", "ann open")] == [1, 0]
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize(
     ("own", "configured", "code", "text"),
     [

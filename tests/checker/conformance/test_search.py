@@ -199,6 +199,7 @@ def test_arguments_that_cause_an_error_refuse_the_step() -> None:
 # --- observations ----------------------------------------------------------------------------------------------------
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("obs", "expected"),
     [

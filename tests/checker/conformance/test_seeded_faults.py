@@ -10,6 +10,8 @@ from ...campaigns.seeded_faults import LEASE_LOCK, Outcome, outcomes
 from ...protocols.support import numbered, replay
 from . import lock_service
 
+pytestmark = pytest.mark.slow
+
 FAULTS, MOST_MISSED = 50, 5
 
 
@@ -29,11 +31,11 @@ def test_good_runs_of_the_lock_service_conform() -> None:
         assert replay(validator, numbered(lock_service.HEADER, events)).verdict is Verdict.CONFORMS
 
 
-@pytest.mark.pinned
 def test_every_fault_is_refused(table: list[Outcome]) -> None:
     assert [one.fault.what for one in table if not one.is_refused] == []
 
 
+@pytest.mark.full
 def test_the_first_message_or_hint_names_the_cause(table: list[Outcome]) -> None:
     missed = [(one.fault.kind, one.fault.what, one.first_hint) for one in table if not one.is_named]
     assert len(missed) / len(table) <= MOST_MISSED / FAULTS, missed

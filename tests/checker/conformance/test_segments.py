@@ -24,6 +24,8 @@ from comitia.model.values import order
 from .raft_logs import MAPPING, raft_log
 from .support import short_segments, small_archives
 
+pytestmark = pytest.mark.slow
+
 COUNTER = r"""---- MODULE Counter ----
 EXTENDS Naturals
 VARIABLES n, coin
@@ -123,7 +125,6 @@ def sizes(monkeypatch: pytest.MonkeyPatch) -> list[int]:
     return found
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize("seed", range(12))
 def test_a_late_refusal_is_confirmed_in_short_segments(seed: int, tmp_path: Path, sizes: list[int]) -> None:
     random = Random(seed)
@@ -231,10 +232,12 @@ def raft(tmp_path_factory: pytest.TempPathFactory) -> Judge:
     return Judge("raft", mapping, hint_seconds=0)
 
 
+@pytest.mark.full
 def test_work_is_linear_with_where_and_invariants(raft: Judge, tmp_path: Path) -> None:
     _assert_linear(raft, tmp_path, list(islice(raft_log(), 1_200)))
 
 
+@pytest.mark.full
 def test_coverage_of_the_steps_goes_on_after_its_budget(
     raft: Judge, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -288,6 +291,7 @@ One == \A a, b \in sent : a.term = b.term => a.by = b.by
 ===="""
 
 
+@pytest.mark.full(but=["nodes0"])
 @pytest.mark.parametrize("nodes", [("n1", "n2"), ("N_1", "N_2")])
 def test_work_is_linear_with_model_values(nodes: tuple[str, str], tmp_path: Path) -> None:
     (tmp_path / "Votes.tla").write_text(VOTES)

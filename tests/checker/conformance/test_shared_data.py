@@ -45,6 +45,7 @@ def damaged(line: str) -> Iterator[str]:
     yield from (line.replace('"Set"', action) for action in ('["Set"]', "[]", "null", "1"))
 
 
+@pytest.mark.slow
 def test_a_damaged_line_is_read_as_without_sharing() -> None:
     for line in damaged(LINE % 4):
         lines = [HEADER, LINE % 1, LINE % 2, LINE % 3, line]

@@ -94,6 +94,7 @@ def test_a_step_that_the_search_takes_back_does_not_count(size):
     assert (counts["Closed"], counts["Busy"]) == (0, 1)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("follows", [False, True])
 @pytest.mark.parametrize(
     ("event", "situation"),
@@ -171,6 +172,7 @@ def test_all_reports_agree():
     assert str(total) == TOTAL and json.loads(Path("out.json").read_text())["exercised"] == total.data()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("name", "message"),
     [("Emptied", ""), ("Closed", "never reached: Closed"), ("all", "never reached: Closed"), ("Emtied", "`Emptied`")],
@@ -196,6 +198,7 @@ def test_coverage_files_carry_the_record():
     assert CliRunner().invoke(coverage, ["2.json", "--require", "Emptied"]).exit_code == 2
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("name", "code"), [("Emptied", 0), ("Closed", 1)])
 def test_a_suite_shows_and_requires_situations(name, code):
     entry = f'[[trace]]\nname = "runs"\nspec = "Bank.tla"\nfiles = ["runs"]\nrequire = ["{name}"]'
@@ -206,6 +209,7 @@ def test_a_suite_shows_and_requires_situations(name, code):
     assert json.loads(Path("out.json").read_text())["tests"][0]["exercised"]["never"] == ["Closed"]
 
 
+@pytest.mark.full
 @pytest.mark.parametrize(("name", "workers", "code"), [("Emptied", 1, 0), ("Closed", 0, 1), ("Closed", 1, 1)])
 def test_pytest_shows_and_requires_situations(pytester, name, workers, code):
     options = f"--comitia-traces=runs --comitia-spec=Bank.tla --comitia-require={name} -n{workers} --junitxml=out.xml"
@@ -236,7 +240,6 @@ def test_a_rule_is_tested_only_if_all_its_situations_are_reached():
     assert run("runs").stdout.endswith("rules tested: 2 of 2\n")
 
 
-@pytest.mark.pinned
 def test_a_rule_has_one_entry_with_its_missing_and_its_unseen_choices():
     mapping = RULE_SITUATIONS.replace('hint = "pay 1"', 'hint = "pay 1", choice = "one more", unseen = "a fake coin"')
     write_run(SCRIPT, mapping, name="runs/2.ndjson")
@@ -248,6 +251,7 @@ def test_a_rule_has_one_entry_with_its_missing_and_its_unseen_choices():
     assert result.stdout.endswith("\n  NoOverdraft: a fake coin\n")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("name", "message"),
     [
@@ -263,7 +267,6 @@ def test_a_rule_can_be_required(name, message):
     assert result.exit_code == (2 if message else 0) and message in result.output, result.output
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize("waiver", ['"known"', '{ reason = "known", where = "amount = 1" }'])
 def test_a_waived_rule_is_not_tested(waiver):
     mapping = f"{RULE_SITUATIONS}[waivers]\nNoOverdraft = {waiver}"
@@ -273,7 +276,7 @@ def test_a_waived_rule_is_not_tested(waiver):
     assert run("runs --require Emptied --require HasAccount").exit_code == 0
 
 
-@pytest.mark.pinned
+@pytest.mark.slow
 @pytest.mark.parametrize(("name", "code"), [("all", 0), ("NoOverdraft", 1)])
 def test_pytest_requires_the_optional_situation_of_a_rule_only_by_name(pytester, name, code):
     write_run("ann open; ann pay 100", RULE_SITUATIONS, name="runs/2.ndjson")
@@ -281,7 +284,7 @@ def test_pytest_requires_the_optional_situation_of_a_rule_only_by_name(pytester,
     assert pytester.runpytest_subprocess(*options.split()).ret == code
 
 
-@pytest.mark.pinned
+@pytest.mark.slow
 def test_all_means_the_same_in_pytest(pytester):
     write_run(SCRIPT, RULE_SITUATIONS.replace('means = "much was paid"', "optional = true"), name="runs/2.ndjson")
     result = pytester.runpytest_subprocess("--comitia-traces=runs", "--comitia-spec=Bank.tla", "--comitia-require=all")

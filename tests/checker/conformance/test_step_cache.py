@@ -14,6 +14,8 @@ from comitia.checker.conformance.validation import load_validator
 from .random_logs import EVENTS, _walk, random_setup
 from .random_specs import random_spec
 
+pytestmark = pytest.mark.slow
+
 OBSERVED = [[], [], [("observe", "x")], [("observe", "f[$node]")], [("before", "f[$key]")], [("observe", "x' - x")]]
 
 
@@ -34,7 +36,6 @@ def reference(setup, lines):
     return count
 
 
-@pytest.mark.pinned
 @pytest.mark.sampled(8)
 @pytest.mark.parametrize("seed", range(80))
 def test_the_cache_reaches_the_states_of_the_reference(seed, tmp_path, monkeypatch):

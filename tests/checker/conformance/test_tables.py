@@ -103,7 +103,7 @@ def _plain(state):
     return tuple(map(written_out, state))
 
 
-@pytest.mark.pinned
+@pytest.mark.slow
 @pytest.mark.parametrize("key", KEYS)
 def test_steps_and_formulas_have_their_plain_values(key, tmp_path, monkeypatch):
     if key != "integer":  # Next reads all entries, so the table would often become a tuple again.
@@ -215,6 +215,7 @@ Same == DOMAIN t = s /\ s = DOMAIN t
     return comitia.validate(folder / "run.ndjson", folder / "Grow.tla")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("key", [KEYS["union"], '[a |-> <<"c", n>>, b |-> {n}]'])
 def test_keys_of_any_shape_are_converted_once(key, tmp_path, monkeypatch):
     tables = []
@@ -244,6 +245,7 @@ def test_a_domain_is_compared_with_a_set_by_their_changes(tmp_path, monkeypatch)
     assert not result and "run.ndjson:251" in result.report and "Same" in result.report
 
 
+@pytest.mark.slow
 def test_a_refusal_shows_only_the_entry_that_differs(tmp_path):
     result = _validate(tmp_path, 200, {"event": "put", "key": "k5", "value": 1, "seen": 2})
     assert not result
@@ -257,7 +259,6 @@ def test_an_invariant_finds_an_old_entry_that_has_changed(tmp_path):
     assert "Small" in result.report and '"k5"' in result.report
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize("is_edited", [False, True])
 def test_a_type_check_sees_each_entry_that_is_new_or_changed(is_edited):
     logs = Sequences(NAT)

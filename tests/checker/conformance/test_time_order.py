@@ -91,6 +91,7 @@ def test_the_note_fails_no_test_when_warnings_are_errors(pytester):
     assert "breaks InStock" in result.stdout.str()
 
 
+@pytest.mark.full(but=["nullcontext"])
 @pytest.mark.parametrize("segments", [nullcontext, short_segments])
 def test_a_run_gets_the_note_exactly_if_it_fails_without_skew(segments):
     skewed = Judge("Stock.tla", hint_seconds=0)
@@ -112,7 +113,7 @@ def test_a_run_gets_the_note_exactly_if_it_fails_without_skew(segments):
     assert outcomes == {True, False}
 
 
-@pytest.mark.pinned
+@pytest.mark.slow
 @pytest.mark.parametrize("segments", [nullcontext, short_segments])
 @pytest.mark.parametrize(
     ("script", "settings", "lines"),
@@ -159,7 +160,7 @@ def test_each_note_is_an_annotation(monkeypatch):
         assert sorted(places) == [("again.ndjson", "3"), ("early.ndjson", "3")]
 
 
-@pytest.mark.pinned
+@pytest.mark.slow
 @pytest.mark.parametrize("segments", [nullcontext, short_segments])
 @pytest.mark.parametrize("node", ['node = "node"', ""], ids=["nodes", "no nodes"])
 @pytest.mark.parametrize(
@@ -180,7 +181,6 @@ def test_the_times_order_a_single_file(script, by_time, by_line, node, segments)
         assert CliRunner().invoke(command, arguments, input=Path("run.ndjson").read_bytes()).exit_code == code
 
 
-@pytest.mark.pinned
 def test_a_followed_log_whose_times_contradict_its_lines_is_inconclusive():
     Path("m.toml").write_text(MAPPING.removesuffix('order = "time"\n'))
     arguments = ["-", "--follow", "--spec", "Stock.tla", "--mapping", "m.toml"]

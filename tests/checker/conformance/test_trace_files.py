@@ -50,6 +50,7 @@ FILES = {
 }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("data", "events", "warning"), FILES.values(), ids=FILES)
 def test_the_intact_events_are_validated(data: bytes, events: int, warning: str | None, tmp_path: Path) -> None:
     trace = read(data, tmp_path)
@@ -164,7 +165,7 @@ def test_an_oversized_piece_is_refused_before_it_is_in_memory(read_pieces) -> No
     assert peak < 2**21
 
 
-@pytest.mark.pinned
+@pytest.mark.slow
 @pytest.mark.parametrize("end", ["", "\r\nlast\n"])
 def test_a_piece_at_the_limit_is_read(read_pieces, end) -> None:
     line = "0123456789abcdef" * 2**18

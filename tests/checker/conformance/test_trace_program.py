@@ -72,6 +72,7 @@ def book(random: Random) -> Value:
     return record({"title": random.choice("abc"), "year": random.randrange(12)})
 
 
+@pytest.mark.full(only=["1", "2", "5", "6"])
 @pytest.mark.parametrize("seed", range(10))
 def test_prefiltered_loops_agree_with_plain_evaluation(seed: int, tmp_path: Path) -> None:
     random = Random(seed)

@@ -11,6 +11,8 @@ import pytest
 from comitia.checker.control import forks
 from comitia.checker.control.forks import Pool
 
+pytestmark = pytest.mark.slow
+
 
 def results_of(checks, workers, **options):
     with closing(Pool(dict(enumerate(checks)), workers, **options)) as pool:
@@ -85,7 +87,6 @@ def slow_to_stop(tmp_path):
     return marker, {0: await_start, 1: work}
 
 
-@pytest.mark.pinned
 def test_closing_a_pool_lets_its_checks_clean_up(slow_to_stop):
     marker, checks = slow_to_stop
     with closing(Pool(checks, 2)) as pool:

@@ -26,6 +26,8 @@ from comitia.checker.explain import violations
 from comitia.checker.symbolic import cardinality
 from comitia.model.caching import CACHE_VARIABLE
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.mark.parametrize("script", ["exec sleep 600", "trap '' TERM; exec sleep 600"])
 @pytest.mark.parametrize("moment", ["while a compiler starts", "later, in another thread"])
@@ -186,15 +188,18 @@ def stopped(folder, line, number, *, children_too=True):
     return json.loads((folder / "out.json").read_text())
 
 
+@pytest.mark.full
 def test_a_suite_is_reported_as_stopped_if_its_children_are_signalled_first(tmp_path):
     report = stopped(tmp_path, "test --engine interpreted", signal.SIGTERM)
     assert [one["verdict"] for one in report["tests"]] == ["not finished"]
 
 
+@pytest.mark.full
 def test_a_compiled_search_leaves_ctrl_c_to_its_parent(tmp_path):
     assert stopped(tmp_path, "check M.tla --engine compiled --workers 1", signal.SIGINT)["verdict"] == "incomplete"
 
 
+@pytest.mark.full
 @pytest.mark.parametrize("children_too", [False, True])
 def test_a_validation_does_not_wait_for_the_traces_of_its_workers(tmp_path, children_too):
     (tmp_path / "M.trace.toml").write_text(

@@ -5,6 +5,8 @@ import sys
 
 import pytest
 
+pytestmark = pytest.mark.slow
+
 MAIN = """
 import sys, time
 from comitia.checker.control.interface import Interruption

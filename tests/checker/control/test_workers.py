@@ -10,6 +10,8 @@ import pytest
 from comitia.checker.control import workers
 from comitia.checker.control.workers import processors
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.mark.parametrize(
     ("membership", "files", "count"),

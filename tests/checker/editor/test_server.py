@@ -7,6 +7,8 @@ import pytest
 
 from .client import Editor
 
+pytestmark = pytest.mark.slow
+
 BANK = r"""---- MODULE Bank ----
 EXTENDS Naturals, Sequences
 CONSTANTS Limit,  \* The most that an account holds.
@@ -115,6 +117,7 @@ def test_errors_and_warnings_come_and_go_with_the_unsaved_text(editor, tmp_path)
     assert found == [(2, "Twin", "`Init` comes from two extended modules; the first is used")]
 
 
+@pytest.mark.full(after=1)
 @pytest.mark.parametrize("ending", ["\n", "\r\n"])
 def test_positions_count_utf16_units_and_only_real_line_ends(editor, tmp_path, ending):
     line = '\f\\* \u2028\nDucks == "\N{DUCK}\N{DUCK}" # Limt ∧ "\N{DUCK}\N{DUCK}\N{DUCK}" # Owner\n===='
@@ -145,6 +148,7 @@ def test_an_unsaved_change_of_an_extended_module_counts(editor, tmp_path):
     assert editor.diagnostics(branch) == [] and editor.diagnostics(bank) == []
 
 
+@pytest.mark.full(but=["(* open"])
 @pytest.mark.parametrize("damage", ["", "Broken == (1 + ; LET [", "(* open", 'Text == "open'])
 def test_definitions_are_found_even_if_the_text_does_not_parse(editor, tmp_path, damage):
     path = tmp_path / "Branch.tla"

@@ -59,6 +59,7 @@ def check(tmp_path, monkeypatch):
     return run
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("config", "engine", "action"),
     [
@@ -76,6 +77,7 @@ def test_the_report_leads_with_the_entry_and_the_closest_action(check, config, e
     assert closest["reasons"][0]["text"].startswith("total' = Log[")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("config", "conjunct"),
     [

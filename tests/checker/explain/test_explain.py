@@ -66,6 +66,7 @@ Somebody == \A p \in 2..4 : x = p ~> x = 0
 """
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "options",
     [
@@ -92,6 +93,7 @@ def unlimited_probe(monkeypatch):
     monkeypatch.setattr("comitia.checker.explain.growth.MAX_SECONDS", math.inf)
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("unlimited_probe")
 @pytest.mark.parametrize(
     ("start", "step", "config", "grows"),

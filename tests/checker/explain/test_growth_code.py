@@ -13,8 +13,6 @@ from comitia.checker.runs import growth
 
 from ..interpreted.models import problem
 
-pytestmark = pytest.mark.pinned
-
 # Only the probe gets beyond x = 600, where the two EXCEPTs have no effect.
 MODULE = r"""---- MODULE M ----
 EXTENDS Integers, TLC
@@ -75,6 +73,7 @@ def report_of(folder, config, *options, engine="interpreted"):
     return fields
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("symmetry", ["", "SYMMETRY Symmetry"])
 @pytest.mark.parametrize("engine", ["interpreted", "compiled"])
 def test_a_stopped_search_generates_next_once(engine, symmetry, generations, tmp_path, request):
@@ -91,6 +90,7 @@ def test_a_probe_adds_nothing_to_the_coverage(generations, tmp_path, monkeypatch
     assert probed["coverage"] == report_of(tmp_path, ENDLESS, *STOP, "--coverage")["coverage"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("relation", "bound", "idle_updates", "count"),
     [("Next", 500, 0, 2), ("Next", 700, 2, 2), ("Eager", 500, 0, 1), ("Deferring", 700, 1, 1), ("Composed", 500, 0, 1)],

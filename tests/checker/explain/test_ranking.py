@@ -4,9 +4,6 @@ import json
 
 import pytest
 
-pytestmark = pytest.mark.pinned
-
-
 ORDER = r"""VARIABLES status, charged
 Init == status = "new" /\ charged = 0
 Cancel == status = "held" /\ status' = "cancelled" /\ UNCHANGED charged
@@ -196,6 +193,7 @@ def test_each_fact_of_a_step_names_its_state(report):
     assert facts == ["FALSE x < 2, in state 2", "TRUE  x < 2  in state 1", "TRUE  ~Old  in state 1"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("formula", "fact"),
     [

@@ -3,10 +3,6 @@
 import json
 import re
 
-import pytest
-
-pytestmark = pytest.mark.pinned
-
 
 def test_spaces_do_not_change_a_report(report):
     body = r"""VARIABLES other, log, phase

@@ -4,8 +4,6 @@ import json
 
 import pytest
 
-pytestmark = pytest.mark.pinned
-
 MODULE = r"""VARIABLES n, checks
 Positive == n >= 0
 Small(m) == m < 2

@@ -8,8 +8,6 @@ from click.testing import CliRunner
 from comitia.checker.commands.cli import main
 from comitia.checker.explain.evaluator import BudgetExhausted
 
-pytestmark = pytest.mark.pinned
-
 BLOCKED = "these fair actions can make no progress; the closest comes first:"
 LIVE = "SPECIFICATION Spec PROPERTY Live CHECK_DEADLOCK FALSE"
 JOBS = r"""VARIABLES job, lease, beat
@@ -243,6 +241,7 @@ SHAPES = {
 }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("shape", SHAPES)
 @pytest.mark.parametrize("action", [None, "Next", "Next \\/ FALSE"])
 def test_the_advice_accepts_the_intended_end_and_no_other_deadlock(report, tmp_path, shape, action):

@@ -132,7 +132,6 @@ def test_an_index_with_a_gap_casts_a_doubt():
     assert result.exit_code == 3 and warning in result.stdout
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize(
     ("calls", "code"),
     [
@@ -156,14 +155,12 @@ def timed(*lines, time=int):
     return comitia.linearize("h", "register")
 
 
-@pytest.mark.pinned
 def test_equal_times_keep_the_order_of_one_client_but_not_of_several():
     writes = [f"{p} {kind} write {v} 1" for p, v in ((2, 10), (2, 12), (0, 13)) for kind in ("invoke", "ok")]
     for value, doubts in ((13, ()), (12, ()), (10, ("order time",))):
         assert timed(*writes, "0 invoke read null 2", f"0 ok read {value} 2").doubts == doubts
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize(
     ("time", "doubts"),
     [
@@ -183,7 +180,6 @@ def test_times_that_are_too_coarse_cast_a_doubt(time, doubts):
     assert timed(*lines, time=time).doubts == doubts
 
 
-@pytest.mark.pinned
 def test_one_client_with_whole_seconds_or_another_unit_hides_no_stale_read():
     def stale_read(*times):
         lines = "0 invoke write 1 0", "0 ok write 1 1", "1 invoke read null 2", "1 ok read null 3"
@@ -195,7 +191,6 @@ def test_one_client_with_whole_seconds_or_another_unit_hides_no_stale_read():
         stale_read(now * 1000 + 100, now * 1000 + 200, now + 0.3, now + 0.4)
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize("rest", ["jepsen.util k\t:read\t9", "jepsen.util - :read 9", "jepsen.util ad\t9", ":read\t9"])
 def test_a_line_that_has_lost_its_process_and_type_is_refused(rest):
     result = run(f"{WRITE}{READ}2\t:invoke\t:read\tnil\n{rest}\n{READ}")
@@ -237,6 +232,7 @@ def test_unknown_calls_do_not_hide_a_violation(without_zones):
     assert run(text(*lost) + WRITE * 20 + STALE, "--max-steps", "30000").exit_code == 1
 
 
+@pytest.mark.slow
 def test_the_end_of_a_long_history_of_a_queue_is_narrowed_down():
     lines = [f"0 {kind} enqueue {item}" for item in range(40) for kind in ("invoke", "ok")]
     result = run(text(*lines, "0 invoke dequeue nil", "0 ok dequeue 99"), spec="queue")

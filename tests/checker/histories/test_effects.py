@@ -32,6 +32,7 @@ def linearize(folder, mapping, output, start=(0,)):
     return comitia.linearize(folder / "history", folder / "Counter.tla", constants=constants, order="lines")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("mapping", "possible", "impossible"),
     [

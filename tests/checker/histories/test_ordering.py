@@ -81,7 +81,6 @@ def test_a_field_that_is_no_clock_is_refused(times, cause):
         orders_by_time(SOURCE, entries("p( p) q( q)", ts=times), "ts")
 
 
-@pytest.mark.pinned
 def test_the_lines_of_a_recorder_are_in_order_while_its_clock_stands_still(tmp_path):
     with (tmp_path / "new").open("wb") as file:
         recorder = Recorder(file, lambda: 0.5)
@@ -140,7 +139,7 @@ def store():
     return checker
 
 
-@pytest.mark.pinned
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("calls", "is_doubted"),
     [

@@ -86,7 +86,6 @@ def test_the_page_replaces_no_history(stale):
     assert "will not overwrite" in CliRunner().invoke(main, command).stderr
 
 
-@pytest.mark.pinned
 def test_a_fault_test_finds_a_stale_read_while_virtual_time_stands_still(tmp_path):
     path = tmp_path / "history.jsonl"
     with path.open("wb") as file:

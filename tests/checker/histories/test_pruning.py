@@ -72,7 +72,7 @@ def random_entries(random, functions, values, initial):
             yield call | apply(call)
 
 
-@pytest.mark.pinned("0")
+@pytest.mark.full(but=["0"])
 @pytest.mark.parametrize("first", range(0, 1000, BATCH))
 def test_pruning_changes_no_verdict_of_a_generated_history(first, tmp_path, monkeypatch):
     dropped = []
@@ -169,6 +169,7 @@ def test_a_call_that_is_seen_indirectly_is_kept(spec, calls, tmp_path):
     assert comitia.linearize(saved(tmp_path, sequential(calls)), spec)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("file", "old", "new", "last"),
     [

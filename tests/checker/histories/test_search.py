@@ -97,6 +97,7 @@ def first_unexplained(calls, initial, step):
     return None, set()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(8))
 def test_longer_histories_with_optional_and_repeated_unknown_calls(seed):
     random = Random(seed)
@@ -249,6 +250,7 @@ def written(entry, form):
     )[form]
 
 
+@pytest.mark.full(but=["register", "lock"])
 @pytest.mark.parametrize("name", OBJECTS)
 def test_verdicts_on_the_shipped_objects(name, tmp_path, request):
     def step(apply, effect, state):

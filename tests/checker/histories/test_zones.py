@@ -79,7 +79,7 @@ def _outcome(checker, path):
     return result, (result.verdict, result.report, result.warnings)
 
 
-@pytest.mark.pinned
+@pytest.mark.slow
 @pytest.mark.sampled(10)
 @pytest.mark.parametrize("seed", range(20))
 def test_zones_agree_with_the_search(seed, tmp_path, monkeypatch):
@@ -138,7 +138,7 @@ def test_zones_agree_with_the_search(seed, tmp_path, monkeypatch):
     assert min(tally[True], tally[False], tally["explained"]) >= 5, tally
 
 
-@pytest.mark.pinned
+@pytest.mark.slow
 @pytest.mark.parametrize("value", ["NoValue", "null", "1", "true"])
 @pytest.mark.parametrize("other", [None, 1, True])
 def test_a_string_is_no_other_value(value, other, tmp_path, monkeypatch):
@@ -155,6 +155,7 @@ def test_a_string_is_no_other_value(value, other, tmp_path, monkeypatch):
     assert _checker("kv").check(path).verdict == "not linearizable"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("spec", "functions"), [("register", FUNCTIONS["register"][1]), ("kv", FUNCTIONS["kv"][0])])
 def test_many_clients_get_a_verdict(spec, functions, tmp_path):
     entries = history(Random(1), calls=600, clients=50, functions=functions, timeouts=0.01)

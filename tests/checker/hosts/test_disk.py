@@ -4,7 +4,10 @@ import shutil
 from pathlib import Path
 
 import comitia
+import pytest
 from comitia.checker.hosts.disk import Disk
+
+pytestmark = pytest.mark.slow
 
 WRITER = """
 import asyncio, mmap, os, pathlib, sqlite3

@@ -6,6 +6,8 @@ from pathlib import Path
 import comitia
 import pytest
 
+pytestmark = pytest.mark.slow
+
 PROGRAM = """
 import asyncio, concurrent.futures, datetime, multiprocessing, os, random, secrets, select, signal, socket, subprocess
 import sys, threading, time, uuid, _socket, _thread
@@ -79,7 +81,6 @@ def hosts_of(line, port=1):
     )
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize("line", ESCAPES)
 def test_an_escape_is_refused(line):
     with socket.create_server(("127.0.0.1", 0)) as listener:

@@ -12,6 +12,8 @@ import pytest
 
 from .support import COUNTER, MAPPING, SPEC
 
+pytestmark = pytest.mark.slow
+
 PROGRAM = """
 import asyncio, errno, os, random, socket, time
 from concurrent.futures import ThreadPoolExecutor
@@ -136,6 +138,7 @@ DIFFERENCES = {"full_buffer", "callback_takes_time"}
 """The reference lists each of these under "Differences from asyncio"."""
 
 
+@pytest.mark.full
 @pytest.mark.skipif(sys.platform != "linux", reason="the simulated sockets follow Linux")
 def test_the_loop_and_its_sockets_behave_like_real_asyncio():
     shutil.copy(Path(__file__).with_name("asyncio_scenarios.py"), "scenarios.py")

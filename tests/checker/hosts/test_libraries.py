@@ -8,6 +8,8 @@ import pytest
 
 from ...support import needs
 
+pytestmark = pytest.mark.full
+
 APP = """
 import asyncio, contextlib, socket, time
 import fastapi, httpx, uvicorn

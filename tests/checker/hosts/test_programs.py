@@ -12,6 +12,8 @@ import pytest
 from ...support import needs
 from .support import COUNTER, MAPPING, SPEC
 
+pytestmark = pytest.mark.slow
+
 KINDS = """
 import asyncio, enum, logging, os, socket, sqlite3, sys
 import aiohttp
@@ -83,6 +85,7 @@ if __name__ == "__main__":
 """
 
 
+@pytest.mark.full
 @needs("aiohttp")
 def test_transports_executors_and_aiohttp_work_and_hosts_share_nothing():
     Path("kinds.py").write_text(KINDS)
@@ -139,6 +142,7 @@ asyncio.run(main())
 """
 
 
+@pytest.mark.full(but=["partition"])
 @pytest.mark.parametrize("fault", ["pause", "partition"])
 @needs("aiohttp")
 def test_a_request_is_served_after_its_client_has_given_up(fault):
@@ -148,6 +152,7 @@ def test_a_request_is_served_after_its_client_has_given_up(fault):
     assert "swallowed" not in hosts.replay(1)
 
 
+@pytest.mark.full
 def test_events_are_validated_and_a_crash_strikes_between_a_send_and_a_write():
     Path("counter.py").write_text(COUNTER)
     Path("Count.tla").write_text(SPEC)
@@ -222,7 +227,6 @@ def test_progress_must_hold_after_the_faults(progress, message):
         comitia.Hosts({"a": "python counter.py"}, progress=progress, seconds=1, **fields).replay(1, [])
 
 
-@pytest.mark.pinned
 def test_an_unhandled_exception_is_a_doubt_unless_a_fault_explains_it():
     mistakes = """
     async def fail():
@@ -250,7 +254,6 @@ def test_an_unhandled_exception_is_a_doubt_unless_a_fault_explains_it():
     assert all(text in report for text in ("ConnectionResetError: lost", "'caught' at", "OSError: logged"))
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize(
     ("start", "has_failed"),
     [
@@ -282,6 +285,7 @@ def test_an_assertion_that_ends_a_task_fails_the_run(start, has_failed):
     assert raised.value.rule == "assertion failed"
 
 
+@pytest.mark.full
 def test_a_run_repeats_under_the_debugger():
     Path("counter.py").write_text(
         COUNTER.replace("self.count += 1", "self.count += 1; self.count == 7 and breakpoint()")

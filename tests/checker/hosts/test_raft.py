@@ -9,6 +9,8 @@ import pytest
 
 from ...imports import ROOT
 
+pytestmark = pytest.mark.slow
+
 EXAMPLE = (ROOT / "docs/examples/tiny_raft.py").read_text(encoding="utf-8")
 BUGS = {
     "vote is not saved": ("self.vote = sender\n            self.save()", "self.vote = sender"),
@@ -55,12 +57,14 @@ def seeded(bug):
     return EXAMPLE.replace(right, wrong)
 
 
+@pytest.mark.full
 @pytest.mark.sampled(200)
 @pytest.mark.parametrize("seed", range(1, 201))
 def test_the_example_conforms(seed):
     assert "no error found" in hosts_of(EXAMPLE).replay(seed)
 
 
+@pytest.mark.full
 @pytest.mark.parametrize("bug", BUGS)
 def test_a_seeded_bug_is_found_and_each_fault_is_needed(bug):
     hosts = hosts_of(seeded(bug))
@@ -75,6 +79,7 @@ def test_a_seeded_bug_is_found_and_each_fault_is_needed(bug):
         assert (rule == failure.rule) == (dropped is None)
 
 
+@pytest.mark.full
 def test_a_cluster_that_never_recovers_fails_and_a_slow_one_gets_more_time():
     restart = "self.log = json.load(file)"
     deaf = EXAMPLE.replace(restart, f"{restart}\n            self.receive = dict")
@@ -88,6 +93,7 @@ def test_a_cluster_that_never_recovers_fails_and_a_slow_one_gets_more_time():
     assert "no error found" in hosts_of(slow, faults=["crash"], seconds=4).replay(2, range(6, 14))
 
 
+@pytest.mark.full(only=["fields0-`propose` has raised AttributeError", "fields1-no proposed command was committed"])
 @pytest.mark.parametrize(
     ("fields", "message"),
     [
@@ -104,7 +110,6 @@ def test_a_run_that_checks_too_little_fails(fields, message):
         hosts_of(EXAMPLE, seconds=2, **fields).replay(1, [])
 
 
-@pytest.mark.pinned
 def test_the_leader_must_change_and_partitions_outlast_slow_timeouts():
     slow = EXAMPLE.replace("uniform(0.25, 0.5)", "uniform(1, 2)")
     hosts = hosts_of(slow, seconds=4, faults=["partition"], require=["LeaderChanged"])
@@ -113,12 +118,12 @@ def test_the_leader_must_change_and_partitions_outlast_slow_timeouts():
         hosts_of(slow, seconds=4, faults=["pause"]).check(1)
 
 
+@pytest.mark.full
 def test_a_required_situation_and_a_successful_answer_must_occur():
     with pytest.raises(comitia.RunFailed, match=r"(?s)`succeeded` was true of no answer.*LeaderChanged"):
         hosts_of(EXAMPLE, seconds=2, faults=[], require=["LeaderChanged"], succeeded=bool).check(1)
 
 
-@pytest.mark.pinned
 def test_a_successful_answer_needs_a_commit_of_its_own_command():
     async def write(raft, command):
         raft.submit(command)
@@ -139,6 +144,7 @@ def test_a_successful_answer_needs_a_commit_of_its_own_command():
         hosts_of(EXAMPLE, propose=lambda raft, command: write(raft, "other"), succeeded=bool, seconds=2).replay(1, [])
 
 
+@pytest.mark.full
 def test_a_partition_outlasts_the_timeout_of_a_write():
     async def write(raft, command):
         raft.submit(command)
@@ -174,6 +180,7 @@ async def read_through_the_log(raft):
     return local_read(raft)
 
 
+@pytest.mark.full
 @pytest.mark.sampled(20)
 @pytest.mark.parametrize("seed", range(1, 21))
 def test_correct_reads_and_syncs_pass_under_all_faults(seed):
@@ -182,7 +189,6 @@ def test_correct_reads_and_syncs_pass_under_all_faults(seed):
     assert re.search(r"(?s)answers and [1-9]\d* reads.*× Refused: not the leader", hosts.replay(seed))
 
 
-@pytest.mark.pinned
 def test_a_local_read_at_a_leader_is_stale():
     hosts = hosts_of(EXAMPLE, propose=commit, succeeded=bool, read=local_read, faults=["partition"], seconds=4)
     with pytest.raises(comitia.RunFailed, match=r"read -> .*\n +at node \w, from .* during the partition") as caught:
@@ -207,7 +213,6 @@ def test_a_read_must_return_a_command(read, message):
         hosts_of(EXAMPLE, propose=commit, succeeded=bool, read=read, faults=[], seconds=1).check(1)
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize(("error", "rule"), [(AssertionError, "assertion failed"), (KeyError, "call failed")])
 @pytest.mark.parametrize("function", ["read", "propose"])
 def test_an_exception_of_the_test_fails_the_run(function, error, rule):
@@ -223,7 +228,6 @@ def test_an_exception_of_the_test_fails_the_run(function, error, rule):
     assert raised.value.rule == rule
 
 
-@pytest.mark.pinned
 def test_only_a_power_loss_shows_a_missing_fsync():
     unsynced = EXAMPLE.replace("os.fsync(file.fileno())", "").replace(
         'exists("raft.json")', 'exists("raft.json") and os.path.getsize("raft.json")'

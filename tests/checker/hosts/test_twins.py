@@ -8,6 +8,8 @@ import pytest
 
 from ...imports import ROOT
 
+pytestmark = pytest.mark.slow
+
 SEEDED = """
 import asyncio, pbft_host, seeded
 asyncio.run(pbft_host.main(seeded.SEEDED_BUGS["{bug}"].make_core))
@@ -23,10 +25,12 @@ def pbft_hosts(bug=None, **fields):
     return comitia.Hosts(programs, spec="pbft", events="stdout", clients=["x", "y"], native=native, **fields)
 
 
+@pytest.mark.full
 def test_our_pbft_tolerates_twins():
     assert "no error found in 10 runs" in pbft_hosts(twins=["a"]).check(10)
 
 
+@pytest.mark.full
 @pytest.mark.parametrize(("bug", "rules"), [("VoteOnce", "VoteOnce"), ("SameDigest", "(Commit|Decide)OnQuorum")])
 def test_only_twins_find_the_bugs_that_need_equivocation(bug, rules):
     assert "what a Byzantine replica could do" in pbft_hosts(bug).check(4)
@@ -59,6 +63,7 @@ asyncio.run(main())
 """
 
 
+@pytest.mark.full(but=["127.0.0.1"])
 @pytest.mark.parametrize("address", ["a", "127.0.0.1"])
 def test_a_connected_host_meets_both_twins_and_invariants_see_neither(address):
     Path("server.py").write_text(SERVER)

@@ -24,15 +24,17 @@ from .tank import (
     proved_actions,
 )
 
+pytestmark = pytest.mark.slow
+
 __all__ = ["copy"]
 
 
-@pytest.mark.pinned
 def test_an_option_that_skips_a_hunt_is_a_doubt(compiler):
     output, _ = check("--invariant", "level < 7", exit_code=3)
     assert "inconclusive (left_out hunts)" in output
 
 
+@pytest.mark.full
 def test_an_unchanged_copy_takes_few_steps(compiler):
     Path("mine/MCTank.cfg").write_bytes(FILES["MCTank.cfg"].replace(" ", "\r\n").encode())
     Path("mine/._Tank.tla").write_bytes(b"\0")
@@ -42,7 +44,6 @@ def test_an_unchanged_copy_takes_few_steps(compiler):
     assert not report["comparison"]["further_hunts"]
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize(
     ("change", "options", "brief_hunts"),
     [
@@ -63,7 +64,6 @@ def test_any_other_change_keeps_the_steps(compiler, change, options, brief_hunts
     assert len(report["comparison"]["brief_hunts"]) == brief_hunts
 
 
-@pytest.mark.pinned
 def test_a_new_step_is_shown_and_is_no_finding(compiler):
     edit(*ONE_MORE)
     output, report = check("--strict", "--workers", "1")
@@ -84,6 +84,7 @@ def test_a_new_step_that_only_a_liveness_model_has_is_said_to_test_nothing(compi
     assert "whose timing rules keep it from testing an edit: Fill(1): level = 4" in output
 
 
+@pytest.mark.full(but=["unread"])
 @pytest.mark.parametrize(
     ("edits", "line"),
     [
@@ -124,14 +125,12 @@ def test_a_pass_says_what_was_compared(compiler, edits, line):
     assert ("inconclusive (edit original)" in output) == ("unknown" in line)
 
 
-@pytest.mark.pinned
 def test_an_error_in_the_original_is_reported_and_is_no_finding(compiler):
     Path("bundled/tank/Tank.tla").write_text(FILES["Tank.tla"].replace("level < 3", r"6 \div (2 - level) > 0"))
     output, _ = check()
     assert "some steps were not compared: the original cannot be evaluated" in output
 
 
-@pytest.mark.pinned
 def test_a_lemma_is_shown_at_once_and_harm_has_the_names_of_the_protocol(compiler, monkeypatch):
     monkeypatch.setattr("comitia.checker.report.progress._is_same_file", lambda *streams: True)
     edit("Tank.tla", "level < 3", r"level < 3 \/ turns = 4")
@@ -145,7 +144,6 @@ def test_a_lemma_is_shown_at_once_and_harm_has_the_names_of_the_protocol(compile
     assert run("replay", "mine/standard", "report.json").exit_code == 12
 
 
-@pytest.mark.pinned
 def test_each_edit_is_judged_alone(compiler):
     edit(*ONE_MORE)
     edit(*NEEDS_SEVEN_TURNS)
@@ -165,7 +163,6 @@ def test_each_edit_is_judged_alone(compiler):
     assert check("--workers", "3")[1]["comparison"] == report["comparison"]
 
 
-@pytest.mark.pinned
 def test_new_actions_and_initial_states_are_judged_alone(compiler):
     actions = r"""Splash == level = 3 /\ level' = 1 /\ UNCHANGED turns
 Leak == turns = 7 /\ level' = 0 /\ UNCHANGED turns
@@ -177,7 +174,6 @@ Next == Splash \/ Leak \/ """
     assert exercises(check()[1]) == expected
 
 
-@pytest.mark.pinned
 def test_an_untested_edit_is_a_doubt_until_it_is_accepted(compiler):
     edit(*NEEDS_SEVEN_TURNS)
     check(exit_code=3)
@@ -199,7 +195,6 @@ def test_an_untested_edit_is_a_doubt_until_it_is_accepted(compiler):
     assert '"Drain"' in Path("mine/models.toml").read_text()
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize(
     ("invariant", "old", "new", "expected"),
     [
@@ -219,7 +214,6 @@ def test_a_rule_that_only_a_safety_property_reads_is_not_tested(compiler, invari
     assert exercises(report) == expected
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize(("rule", "exercise"), [("n + 7 < 10", "not reached"), (r"n < 3 + t \div 4", "exercised")])
 def test_a_rule_that_has_moved_to_a_new_module_is_judged(compiler, rule, exercise):
     original = FILES["Tank.tla"].replace("MayFill == level < 3", "Has(n, t) == n < 3\nMayFill == Has(level, turns)")
@@ -231,7 +225,6 @@ def test_a_rule_that_has_moved_to_a_new_module_is_judged(compiler, rule, exercis
     assert report["comparison"]["differences"]["Rules.tla"] == ["the whole module"]
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize(
     ("helper", "call", "exercise"),
     [
@@ -246,7 +239,6 @@ def test_a_guard_that_has_moved_into_a_helper_adds_no_step(compiler, helper, cal
     assert exercises(check("--strict")[1]) == {"MayFill": exercise}
 
 
-@pytest.mark.pinned
 def test_a_new_invariant_is_untested_only_if_no_model_has_it(compiler):
     edit("Tank.tla", "Spare ==", "Calm == turns < 5\nSpare ==")
     assert exercises(check("--strict", exit_code=1)[1]) == {"Calm": "unused"}
@@ -266,7 +258,6 @@ def add_nodes(assumption="TRUE"):
     edit("Tank.tla", "level < 3", r"level < 3 + 9 * (Cardinality(Node) \div 7)")
 
 
-@pytest.mark.pinned
 def test_an_edit_that_no_walk_reaches_gets_more_nodes(compiler):
     add_nodes()
     output, report = check(exit_code=12)
@@ -275,7 +266,6 @@ def test_an_edit_that_no_walk_reaches_gets_more_nodes(compiler):
     assert run("replay", "mine/standard", "report.json").exit_code == 12
 
 
-@pytest.mark.pinned
 def test_a_harmless_new_step_does_not_spare_an_edit_more_nodes(compiler):
     add_nodes()
     edit("Tank.tla", "level < 3 + 9", "level < 4 + 9")
@@ -298,7 +288,6 @@ def test_the_hunts_that_use_an_edit_run_first(compiler):
     assert comitia.check("./mine").hunted_in == "gauge, Top = 5"  # the first listed hunt would fail too
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize("turns", [1, 4], ids=["search", "hunt"])
 def test_a_failure_marks_the_first_step_that_the_original_forbids(compiler, turns):
     edit("Tank.tla", "level < 3", rf"level < 3 \/ turns = {turns}")
@@ -313,7 +302,6 @@ def test_a_failure_marks_the_first_step_that_the_original_forbids(compiler, turn
 # --- proofs -----------------------------------------------------------------------------------------------------------
 
 
-@pytest.mark.pinned
 @BOTH_PROVERS
 def test_only_the_edited_action_is_proved(compiler, options):
     add_proof(options)
@@ -323,7 +311,6 @@ def test_only_the_edited_action_is_proved(compiler, options):
     assert "the step of Fill holds, which proves only NoSpill" in output
 
 
-@pytest.mark.pinned
 @BOTH_PROVERS
 def test_a_failed_proof_is_a_doubt(compiler, options):
     add_proof(options)
@@ -336,7 +323,6 @@ def test_a_failed_proof_is_a_doubt(compiler, options):
     check("--strict", exit_code=0)
 
 
-@pytest.mark.pinned
 def test_the_constants_of_a_failed_proof_aim_a_hunt(compiler):
     add_proof()
     edit("Tank.tla", "level < 3", r"level < 3 \/ turns = 6")
@@ -346,7 +332,6 @@ def test_the_constants_of_a_failed_proof_aim_a_hunt(compiler):
     assert run("replay", "mine/standard", "report.json").exit_code == 12
 
 
-@pytest.mark.pinned
 def test_a_proof_that_claims_something_else_replaces_no_hunt(compiler):
     add_proof(ANY_SIZE)
     edit("Tank.tla", "turns < Top", r"(turns < Top \/ turns >= 4)")
@@ -358,7 +343,6 @@ def test_a_proof_that_claims_something_else_replaces_no_hunt(compiler):
     assert report["comparison"]["proofs"] == {}
 
 
-@pytest.mark.pinned
 @BOTH_PROVERS
 def test_a_proof_does_not_cover_what_the_walks_do_not_reach(compiler, options):
     add_proof(options)
@@ -368,7 +352,6 @@ def test_a_proof_does_not_cover_what_the_walks_do_not_reach(compiler, options):
     assert "inconclusive (edit MayFill)" in output
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize(("options", "exit_code"), [(FINITE, 1), (ANY_SIZE, 0)], ids=["finite", "any-size"])
 def test_a_proof_for_any_size_covers_a_stricter_rule(compiler, options, exit_code):
     add_proof(options)
@@ -379,7 +362,6 @@ def test_a_proof_for_any_size_covers_a_stricter_rule(compiler, options, exit_cod
     assert (exercises(report), proved_actions(report)) == ({"MayFill": "narrows"}, ["Fill"])
 
 
-@pytest.mark.pinned
 @BOTH_PROVERS
 def test_nothing_is_proved_of_an_edit_that_no_action_of_the_proof_uses(compiler, options):
     add_proof(options)
@@ -391,7 +373,6 @@ def test_nothing_is_proved_of_an_edit_that_no_action_of_the_proof_uses(compiler,
     assert [each["proved_by"] for each in report["comparison"]["edits"]] == [[], []]
 
 
-@pytest.mark.pinned
 @BOTH_PROVERS
 @pytest.mark.parametrize(
     "change",
@@ -435,7 +416,6 @@ def test_a_proof_that_needs_too_much_work_is_neither_proved_nor_failed(monkeypat
     assert "bounded is not run: it needs more work than a check allows" in output
 
 
-@pytest.mark.pinned
 def test_a_proof_that_is_left_out_is_a_doubt_of_its_own(compiler):
     add_proof(ANY_SIZE, seconds=100)
     edit(*ONE_MORE)
@@ -448,7 +428,6 @@ def test_a_proof_that_is_left_out_is_a_doubt_of_its_own(compiler):
     assert "inconclusive (edit bounded)" in check("--accept", "edit bounded not run", exit_code=3)[0]
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize(("seconds", "exit_code"), [((1, 100), 0), ((100, 1), 3)], ids=["stronger", "weaker"])
 def test_only_a_stronger_proof_excuses_one_that_is_left_out(compiler, seconds, exit_code):
     add_proof(ANY_SIZE, seconds[0])
@@ -458,7 +437,6 @@ def test_only_a_stronger_proof_excuses_one_that_is_left_out(compiler, seconds, e
     assert set(check(exit_code=exit_code)[1]["comparison"]["proofs"].values()) == {"proved", "not run"}
 
 
-@pytest.mark.pinned
 def test_nothing_is_proved_if_a_model_replaces_a_new_helper(compiler):
     add_proof(ANY_SIZE)
     edit("Tank.tla", "MayFill == level < 3", "Extra == FALSE\nLate == turns = 8\nMayFill == level < 4 \\/ Extra")

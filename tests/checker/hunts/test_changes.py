@@ -9,7 +9,7 @@ from comitia.checker.symbolic.checks.requests import load_listed_proof
 from comitia.checker.targets.catalog import Suite, Target, bundled_suite, specs_folder
 from comitia.checker.targets.loading import load_problem
 
-pytestmark = pytest.mark.pinned
+pytestmark = pytest.mark.slow
 
 HEAD = r"""---- MODULE M ----
 EXTENDS Naturals

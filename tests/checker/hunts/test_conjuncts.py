@@ -14,6 +14,8 @@ from comitia.checker.targets.loading import LoadedModules, load_problem
 from ...support import run
 from .tank import ANY_SIZE, FILES, FINITE, add_proof, check, copy, edit, exercises
 
+pytestmark = pytest.mark.slow
+
 __all__ = ["copy"]
 ADDS, REMOVES, BOTH, SAME = "adds", "removes", "both", "same"
 DRAIN = r"level > 0 /\ level' = level - 1 /\ UNCHANGED turns"
@@ -101,7 +103,6 @@ def test_a_similar_formula_that_adds_steps_is_not_taken_for_its_original(differe
     assert {ADDS, BOTH} & set(changes(*NEAR_MISSES[difference]).values())
 
 
-@pytest.mark.pinned
 def test_a_helper_hides_no_disjunct_and_captures_no_name():
     helper = r"Late(n) == n = 1 \/ n = 9"
     assert changes("level < 3", r"level < 3 \/ Late(turns)", helper) == {"`n = 1`": ADDS, "`n = 9`": ADDS}
@@ -110,7 +111,6 @@ def test_a_helper_hides_no_disjunct_and_captures_no_name():
     assert changes(old, r"\E k \in 1..3 : Below(k)", helper) == {"`k < n`": BOTH}
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize(
     ("new", "untested"),
     [
@@ -128,7 +128,6 @@ def test_a_harmless_change_does_not_vouch_for_another(compiler, new, untested):
     assert change in output
 
 
-@pytest.mark.pinned
 def test_a_step_that_another_action_allows_is_not_new(compiler):
     edit("Tank.tla", DRAIN, r"level > 0 /\ (level' = level - 1 \/ (level = 1 /\ level' = 2)) /\ UNCHANGED turns")
     output, report = check(exit_code=3)
@@ -136,7 +135,6 @@ def test_a_step_that_another_action_allows_is_not_new(compiler):
     assert exercises(report) == {"Drain": "not reached"}
 
 
-@pytest.mark.pinned
 def test_a_change_that_no_walk_reaches_gets_larger_bounds(compiler):
     for folder in ("bundled/tank", "mine"):
         for path in Path(folder).iterdir():
@@ -147,7 +145,6 @@ def test_a_change_that_no_walk_reaches_gets_larger_bounds(compiler):
     assert run("replay", "mine/standard", "report.json").exit_code == 12
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize(
     ("proof", "exercise"), [(FINITE, "counts nodes"), (ANY_SIZE, "exercised")], ids=["finite", "any-size"]
 )

@@ -12,6 +12,8 @@ from comitia.checker.targets.protocol_folders import FOLLOWED_MODULES
 
 from ...support import run
 
+pytestmark = pytest.mark.slow
+
 BODY = r"""EXTENDS Naturals
 CONSTANT Top
 VARIABLE x
@@ -28,6 +30,7 @@ def origin_text(folder):
     return f'# `comitia check` compares a copy with the bundled modules that have this digest.\ndigest = "{digest}"\n'
 
 
+@pytest.mark.full(only=["raft"])
 @pytest.mark.parametrize("protocol", FOLLOWED_MODULES)
 def test_the_origin_of_each_protocol_is_current(protocol, regenerate):
     folder = specs_folder() / protocol
@@ -36,7 +39,6 @@ def test_the_origin_of_each_protocol_is_current(protocol, regenerate):
     assert (folder / ORIGIN).read_text(encoding="utf-8") == origin_text(folder), "run this test with --regenerate"
 
 
-@pytest.mark.pinned
 def test_only_a_copy_with_a_known_origin_is_compared(tmp_path):
     assert run("new", str(tmp_path), "--from", "zab").exit_code == 0
     original = original_of(tmp_path, "zab")
@@ -70,7 +72,6 @@ def test_definitions_are_compared_as_parsed(old, new, names, tmp_path):
     assert by_file(edits_of(tmp_path / "copy", tmp_path / "original")) == ({"M.tla": names} if names else {})
 
 
-@pytest.mark.pinned
 def test_a_copy_of_an_earlier_release_has_its_own_original(tmp_path):
     (tmp_path / ORIGIN).write_text('digest = "86ed2346bddd4820"')  # Raft in 0.8.0
     original = original_of(tmp_path, "raft")
@@ -82,7 +83,6 @@ def test_a_copy_of_an_earlier_release_has_its_own_original(tmp_path):
     assert not folder.exists()
 
 
-@pytest.mark.pinned
 def test_a_new_copy_carries_an_original_that_no_edit_can_replace(tmp_path, monkeypatch):
     assert run("new", str(tmp_path), "--from", "zab").exit_code == 0
     module, origin = tmp_path / "Zab.tla", tmp_path / ORIGIN

@@ -11,6 +11,8 @@ from comitia.checker.hunts.edits.proofs import Proofs
 from comitia.checker.hunts.edits.uses import Uses
 from comitia.checker.results.check_result import EditReport, Exercise, ProofReport
 
+pytestmark = pytest.mark.slow
+
 EDIT, OTHER = Edit("M.tla", "Vote"), Edit("M.tla", "Commit")
 WHOLE, A, B, COUNT = Change(EDIT), Change(EDIT, "a"), Change(EDIT, "b"), Change(EDIT, "count", counts=True)
 EXERCISED, NOT_REACHED, NARROWS = Exercise.EXERCISED, Exercise.NOT_REACHED, Exercise.NARROWS

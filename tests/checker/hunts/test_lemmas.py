@@ -12,6 +12,8 @@ from comitia.checker.hunts import lemmas
 
 from ...support import run
 
+pytestmark = pytest.mark.slow
+
 MODULE = r"""---- MODULE Tank ----
 EXTENDS Naturals
 CONSTANTS Top, Brim
@@ -50,7 +52,6 @@ def output_of(*options, stderr):
     return subprocess.run(command, stdout=subprocess.PIPE, stderr=stderr, text=True, check=True)
 
 
-@pytest.mark.pinned
 def test_a_short_check_announces_a_lemma_only_beside_its_text_report():
     assert output_of(stderr=subprocess.PIPE).stderr == ""
     assert json.loads(output_of("--json", "-", stderr=subprocess.STDOUT).stdout)["violated"] == "Margin"

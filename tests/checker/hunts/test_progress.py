@@ -7,6 +7,8 @@ from comitia.checker.hunts.edits import progress
 
 from .tank import ONE_MORE, add_entry, check, copy, edit, exercises
 
+pytestmark = pytest.mark.slow
+
 __all__ = ["copy"]
 LIVE = r"""---- MODULE TankLive ----
 EXTENDS Tank
@@ -29,7 +31,6 @@ def add_model(kind):
     add_entry(f'[[model]]\nmodule = "TankLive.tla"\ndeadlock = false\n{ENTRIES[kind]}')
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize(
     ("kind", "exit_code", "headline"),
     [
@@ -47,7 +48,6 @@ def test_a_copy_that_stops_fails(compiler, kind, exit_code, headline):
     assert "differs from tank: MayFill" in output
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize(
     ("guard", "untested"),
     [
@@ -79,7 +79,6 @@ def test_a_witness_runs_only_if_steps_may_be_lost(compiler):
     assert check(exit_code=3)[1]["comparison"]["edits"][0]["witness_models"] == ["witness-full"]
 
 
-@pytest.mark.pinned
 def test_a_model_that_cannot_decide_is_a_doubt(compiler, monkeypatch):
     add_model("live")
     edit(*ONE_MORE)
@@ -92,7 +91,6 @@ def test_a_model_that_cannot_decide_is_a_doubt(compiler, monkeypatch):
     assert "progress is not tested" not in check()[0]
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize(
     ("guard", "exit_code"), [("turns < 3", 13), (r"(turns # 2 \/ MaxTurn = 2)", 0)], ids=["blocks", "delays"]
 )
@@ -118,7 +116,6 @@ def test_a_lost_script_is_a_doubt(compiler):
     assert "mine/schedule-witness: its script can no longer be followed" in check(exit_code=3)[0]
 
 
-@pytest.mark.pinned
 def test_a_liveness_model_that_meets_a_change_gets_larger_bounds(compiler):
     add_model("live")
     for folder in ("bundled/tank", "mine"):
@@ -129,7 +126,6 @@ def test_a_liveness_model_that_meets_a_change_gets_larger_bounds(compiler):
     assert "the model mine/live with --constant MaxSlot=2" in check(exit_code=13)[0]
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize(
     ("guard", "exit_code", "text"),
     [
@@ -150,7 +146,6 @@ def test_a_liveness_model_gets_the_features_of_the_hunts(compiler, guard, exit_c
     assert text in check(exit_code=exit_code)[0]
 
 
-@pytest.mark.pinned
 def test_a_model_whose_fairness_lacks_a_new_action_shows_no_violation(compiler):
     add_model("live")
     for folder in ("bundled/tank", "mine"):
@@ -161,7 +156,6 @@ def test_a_model_whose_fairness_lacks_a_new_action_shows_no_violation(compiler):
     assert "lacks the new action TopUp; add it to that model's fairness" in check(exit_code=3)[0]
 
 
-@pytest.mark.pinned
 def test_a_model_that_lacks_a_new_action_shows_no_violation(compiler):
     add_model("live")
     edit(*STOPS_AT_TWO)
@@ -170,7 +164,6 @@ def test_a_model_that_lacks_a_new_action_shows_no_violation(compiler):
     assert "TankLive gets stuck, but lacks the new action TopUp" in check(exit_code=3)[0]
 
 
-@pytest.mark.pinned
 def test_a_changed_effect_is_not_tested_by_a_model_that_ends_with_it(compiler):
     add_model("live")
     for folder in ("bundled/tank", "mine"):

@@ -13,6 +13,8 @@ from comitia.model.structs import replace
 
 from ...support import worded
 
+pytestmark = pytest.mark.slow
+
 EDIT = Edit("M.tla", "Vote")
 PASSED = CheckResult(Verdict.PASS, Stats(), "python")
 TARGET = SimpleNamespace(with_constants=lambda _: None)

@@ -10,6 +10,8 @@ from comitia.checker.hunts.edits.uses import Edits
 from comitia.checker.targets.catalog import bundled_suite, find_target
 from comitia.checker.targets.loading import LoadedModules
 
+pytestmark = pytest.mark.slow
+
 COMMIT = "CommitQuorumRule(voters, Q, isMajority) == isMajority"
 ELECTION = "ElectionQuorumRule(voters, Q, isMajority) == isMajority"
 FOUR_COMMIT = COMMIT + r" \/ Cardinality(Q) >= 4"
@@ -30,7 +32,6 @@ def report_on(folder):
     return check_quorums(original, find_target(f"{folder}/standard"), edits, LoadedModules())
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize(
     ("file", "old", "new", "fault"),
     [
@@ -54,7 +55,6 @@ def test_the_first_size_with_a_fault_is_found(tmp_path, file, old, new, fault):
     assert not report.settled
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize(("voters", "settled"), [("voters", 2), ("Server", 1)])
 def test_a_rule_is_settled_only_if_it_depends_on_its_arguments_alone(tmp_path, voters, settled):
     flexible = (
@@ -65,7 +65,6 @@ def test_a_rule_is_settled_only_if_it_depends_on_its_arguments_alone(tmp_path, v
     assert (report.fault, len(report.settled), report.unchanged) == (None, settled, {1, 2, 3})
 
 
-@pytest.mark.pinned
 def test_the_flexible_quorums_of_pbft_are_settled(tmp_path):
     commit = "CommitQuorumSize == Quorum", "CommitQuorumSize == 2 * F + 1"
     view_change = "ViewChangeQuorumSize == Quorum", "ViewChangeQuorumSize == N - F"
@@ -73,7 +72,6 @@ def test_the_flexible_quorums_of_pbft_are_settled(tmp_path):
     assert (len(report.settled), report.unchanged) == (2, {1, 4, 7})
 
 
-@pytest.mark.pinned
 def test_a_hunt_takes_the_first_size_at_which_quorums_do_not_meet(tmp_path, compiler):
     result = comitia.check(edited(tmp_path, "zab/Zab.tla", (COMMIT, FOUR_COMMIT)), workers=1)
     assert result.violated == "LeaderCompleteness"

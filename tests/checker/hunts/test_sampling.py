@@ -27,6 +27,8 @@ from comitia.model.diagnostics import MemoryExhausted
 
 from ...support import worded
 
+pytestmark = pytest.mark.slow
+
 MODULE = r"""---- MODULE Vote ----
 EXTENDS Naturals, FiniteSets
 CONSTANTS Node, Margin
@@ -81,7 +83,6 @@ def test_a_pass_says_what_was_searched_and_what_was_sampled(compiler):
     assert " 27 distinct" in result.stdout
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize("options", [(), ("--json", "-")])
 def test_a_pass_is_announced_only_with_a_progress_line(compiler, monkeypatch, options):
     monkeypatch.setattr(progress, "LOG_SECONDS", math.inf)
@@ -91,6 +92,7 @@ def test_a_pass_is_announced_only_with_a_progress_line(compiler, monkeypatch, op
     assert "progress: the complete search passed: 3 nodes, no ties; 27 states" in lines
 
 
+@pytest.mark.full(but=["2"])
 @pytest.mark.parametrize("workers", [1, 2])
 def test_an_observer_hears_of_the_pass_and_then_of_each_hunt(compiler, workers):
     add_hunts("a", "a, b")
@@ -195,7 +197,6 @@ def add_hunts(*nodes):
     Path("vote/models.toml").write_text(SUITE.partition("[[model.hunts]]")[0] + hunts)
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize(("margin", "verdict", "in_this_process"), [(1, "pass", 0), (0, "invariant", 1)])
 def test_hunts_at_the_same_time_give_the_result_of_hunts_in_turn(
     compiler, monkeypatch, margin, verdict, in_this_process
@@ -242,7 +243,6 @@ def test_a_module_is_loaded_again_after_an_edit_or_a_recursive_replacement():
     assert "Down" not in module().definitions
 
 
-@pytest.mark.pinned
 def test_the_instances_that_replacements_add_do_not_pile_up():
     Path("vote/Sized.tla").write_text(
         "---- MODULE Sized ----\nEXTENDS Vote\nOf(n) == INSTANCE Vote WITH Margin <- n\nNever(v) == FALSE\n===="
@@ -304,7 +304,6 @@ def slow_first_hunt(compiler, monkeypatch):
     return end_with
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize("name", ["SIGALRM", "SIGINT", "SIGTERM"])
 def test_a_stop_reports_the_violation_of_a_later_hunt(slow_first_hunt, name):
     slow_first_hunt(lambda: signal.raise_signal(getattr(signal, name)))
@@ -321,7 +320,6 @@ def test_a_stop_reports_a_violation_whose_watched_value_is_infinite(slow_first_h
     assert "before it could explain" in result.stderr
 
 
-@pytest.mark.pinned
 def test_a_lack_of_memory_keeps_the_violation_of_a_later_hunt(slow_first_hunt, monkeypatch):
     def die():
         exhausted = CheckResult(Verdict.ERROR, Stats(), "compiled", error=MemoryExhausted())
@@ -334,7 +332,6 @@ def test_a_lack_of_memory_keeps_the_violation_of_a_later_hunt(slow_first_hunt, m
     assert "memory" in result.warnings[-1]
 
 
-@pytest.mark.pinned
 def test_a_stopped_suite_reports_the_violation_of_a_later_hunt(slow_first_hunt, monkeypatch):
     # The suite's clock jumps past the limit once the finding is there.
     slow_first_hunt(lambda: (Path("found").touch(), signal.pause()))

@@ -8,7 +8,7 @@ import pytest
 from ...support import run
 from .support import Page
 
-pytestmark = pytest.mark.pinned
+pytestmark = pytest.mark.slow
 
 MODULE = r"""---- MODULE M ----
 EXTENDS Integers, TLC

@@ -10,6 +10,8 @@ import pytest
 from click.testing import CliRunner
 from comitia.checker.commands.cli import main
 
+pytestmark = pytest.mark.slow
+
 MODULE = """---- MODULE {name} ----
 EXTENDS Naturals, TLC
 CONSTANTS N, a

@@ -10,6 +10,8 @@ from comitia.checker.commands.cli import main
 
 from .support import Page
 
+pytestmark = pytest.mark.slow
+
 MODULE = r"""---- MODULE M ----
 EXTENDS Integers, Sequences, TLC, TLCExt
 CONSTANT Last

@@ -7,6 +7,8 @@ import pytest
 from click.testing import CliRunner
 from comitia.checker.commands.cli import SUBCOMMANDS, main
 
+pytestmark = pytest.mark.slow
+
 MODULE = r"""---- MODULE M ----
 EXTENDS Naturals
 CONSTANT N

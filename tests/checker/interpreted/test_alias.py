@@ -39,6 +39,7 @@ def test_the_next_state_of_the_last_is_itself(tmp_path: Path) -> None:
     ]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("alias", ["x", "<<x, y>>", "{x}"])
 def test_a_non_record_alias_leaves_the_state_unchanged(tmp_path: Path, alias: str) -> None:
     assert states(aliased(tmp_path, alias))[0] == {"x": 0, "y": frozenset()}
@@ -94,6 +95,7 @@ def test_registers_are_read_after_the_search(tmp_path: Path) -> None:
     assert check(model).violated == "Post"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("postcondition", ["Limit", '"a" = 1', "TLCGet(7) = 1"])
 def test_a_non_boolean_postcondition_is_an_error(tmp_path: Path, postcondition: str) -> None:
     result = after(tmp_path, postcondition)

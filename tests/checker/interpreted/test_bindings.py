@@ -11,6 +11,8 @@ from comitia.checker.runs.run import Engine
 
 from .support import problem_of
 
+pytestmark = pytest.mark.slow
+
 STATES = 3
 COUNTED = """EXTENDS Integers, FiniteSets, TLC
 VARIABLES x, m
@@ -38,6 +40,7 @@ def check(folder: Path, engine: Engine, body: str, config: str) -> CheckResult:
     return engine.check(model, Limits(), None, Options(vacuity=False))
 
 
+@pytest.mark.full(after=12)
 @pytest.mark.parametrize(
     ("definitions", "formula"),
     [

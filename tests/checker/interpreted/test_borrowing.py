@@ -9,7 +9,7 @@ from comitia.checker.commands.check import check
 from comitia.checker.interpreted import constant_folding
 from comitia.checker.interpreted.program import Program
 
-pytestmark = pytest.mark.pinned
+pytestmark = pytest.mark.slow
 
 MODULE = r"""---- MODULE M ----
 EXTENDS Integers, TLC

@@ -5,6 +5,8 @@ import pytest
 
 from .support import assume
 
+pytestmark = pytest.mark.slow
+
 EXTENDS = "CBOR, Integers, TLC, TLCExt"
 
 

@@ -16,6 +16,8 @@ from comitia.model.structs import replace
 from ...support import worded
 from .models import COUNTER_CONFIG, WALK, WALK_CONFIG, check, problem, summarise, walk
 
+pytestmark = pytest.mark.slow
+
 
 def in_pieces(model: Problem, folder: Path, size: int, options: Options) -> tuple[CheckResult, int]:
     """Run a search that stops and resumes every `size` states. Return its result and the number of resumptions."""
@@ -29,6 +31,7 @@ def in_pieces(model: Problem, folder: Path, size: int, options: Options) -> tupl
     return result, resumed
 
 
+@pytest.mark.full(but=["SYMMETRY Symmetry-50", "VIEW View-9", "SYMMETRY Symmetry VIEW View-9", "INVARIANT Few-9"])
 @pytest.mark.parametrize("size", [9, 50])
 @pytest.mark.parametrize(
     "extra", ["", "SYMMETRY Symmetry", "VIEW View", "SYMMETRY Symmetry VIEW View", "INVARIANT Few"]
@@ -42,7 +45,6 @@ def test_a_resumed_search_equals_an_uninterrupted_one(tmp_path: Path, extra: str
     assert resumed >= 1 or size >= whole.stats.distinct
 
 
-@pytest.mark.pinned
 def test_earlier_violations_survive_a_resume(tmp_path: Path) -> None:
     model = walk(tmp_path, "INVARIANTS Few Low")
     options = Options(keep_going=True)
@@ -61,6 +63,7 @@ def test_registers_are_kept(tmp_path: Path, capsys: pytest.CaptureFixture[str]) 
     assert capsys.readouterr().err == expected
 
 
+@pytest.mark.full(but=["SUBSET {1, 2}"])
 @pytest.mark.parametrize(
     "value",
     [

@@ -49,6 +49,7 @@ def subset_conjunct(random, _domain):
     )
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("kind", ["functions", "records", "tuples", "subsets"])
 def test_random_conjuncts(kind):
     factors = THREE, frozenset({5, 7}), frozenset({1}), FOUR

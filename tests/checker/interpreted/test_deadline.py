@@ -34,6 +34,7 @@ def evaluation(text, n=10**12 + 59):
     return lambda: function(n)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("text", ENDLESS + ENDLESS_IN_THE_LIBRARY)
 def test_a_step_limit_ends_an_evaluation(text):
     evaluate = evaluation(text)
@@ -41,6 +42,7 @@ def test_a_step_limit_ends_an_evaluation(text):
         evaluate()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("text", ENDLESS)
 def test_a_deadline_ends_an_evaluation_in_another_thread(text):
     evaluate = evaluation(text)
@@ -80,6 +82,7 @@ def test_only_the_innermost_watcher_is_called():
     assert calls == ["outer", "outer"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("moment", [1, 8, 20])
 @pytest.mark.parametrize("part", ["[1..n -> 1..3]", "SUBSET (1..2 * n)", r"(1..n) \X (1..4)"])
 def test_an_abandoned_evaluation_can_be_repeated(part, moment, monkeypatch):

@@ -4,9 +4,12 @@ from __future__ import annotations
 
 from pathlib import Path
 
+import pytest
 from comitia.checker.runs.run import Engine
 
 from .support import problem_of
+
+pytestmark = pytest.mark.slow
 
 
 def test_an_error_includes_its_call_stack(tmp_path: Path, engine: Engine) -> None:

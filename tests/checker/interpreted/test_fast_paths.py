@@ -6,6 +6,8 @@ import pytest
 
 from ..codegen.support import assert_same, expression_cases, interpreted, plain
 
+pytestmark = pytest.mark.slow
+
 VALUES = r"""-1; 0; 1; 2; 3; TRUE; FALSE; "s"; a; t_1; {}; {1}; {1, 3}; {"s"}; {{0}}; 1..300; <<>>; <<1>>; <<1, 2>>;
 <<0, 1>>; <<1, -1>>; <<"s">>; <<<<-1>>>>; 0 :> 1 @@ 1 :> 1; [p |-> 1, q |-> 2]; [p |-> 2, q |-> 1]; [p |-> 1, q |-> 3];
 [p |-> 1, r |-> 2]; [p |-> 1]"""
@@ -17,7 +19,6 @@ OPERATORS = ("=", "#", "<", ">", "<=", ">=", "+", "-", "*", r"\cup", r"\in", "<=
 OTHERS = ("u", "u'", "1", '"s"', "TRUE", "{n - n + 1}", "<<n - n + 1>>", "IF n % 2 = 0 THEN 1 ELSE u")
 
 
-@pytest.mark.pinned
 def test_operands_of_every_type(tmp_path):
     expressions = [rf"u \in ({values.strip()})" for values in SETS.split(";")]
     for operator, other in product(OPERATORS, OTHERS):

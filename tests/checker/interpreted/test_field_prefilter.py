@@ -14,6 +14,8 @@ from comitia.model.values.persistent_sets import PersistentSet
 from ..codegen.support import lines
 from .support import problem_of
 
+pytestmark = pytest.mark.slow
+
 # The log grows from 32 entries, shares its storage from 33 on, and t changes while the log stays the same.
 MODULE = r"""EXTENDS Integers, Sequences
 VARIABLES net, log, t
@@ -138,7 +140,6 @@ def successors(generate, state):
     return frozenset(t for (_, _, t), _ in found)
 
 
-@pytest.mark.pinned
 def test_each_loop_has_its_plain_result(tmp_path):
     texts = FORMULAS + ACTIONS
     named = "".join(f"F{number} == {text}\n" for number, text in enumerate(texts))

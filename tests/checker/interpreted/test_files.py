@@ -64,6 +64,7 @@ def test_json_files(tmp_path: Path) -> None:
     assert (tmp_path / "two.ndjson").read_text() == '{"a":1}\n[2,3]\n'
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16", "utf-16-be"])
 @pytest.mark.parametrize("end", ["\n", "\r\n", "\r"])
 def test_other_encodings_and_line_endings(encoding: str, end: str, tmp_path: Path) -> None:

@@ -24,6 +24,8 @@ from hypothesis import strategies as st
 from ...sampling import sample_size
 from .support import problem_of
 
+pytestmark = pytest.mark.slow
+
 FORMULAS = r"""
 a = b | a # b | a \in b | a \notin b | a \subseteq b | a \cup b | a \cap b | a \ b | SUBSET a | UNION a | DOMAIN a
 [a -> b] | a \X b | [f : a, g : b] | <<a, b>> | {a, b} | {a} \cup b | a[b] | [a EXCEPT ![b] = 0] | Seq(a) | b \in Seq(a)
@@ -122,7 +124,6 @@ def _taking_two(function: Callable[..., object], arity: int) -> Callable[..., ob
     return lambda a, b: function(*(a, b, a)[:arity])
 
 
-@pytest.mark.pinned
 @settings(max_examples=sample_size(60), deadline=None)
 @given(st.tuples(_inner, _inner), st.lists(st.integers(0, 5), min_size=3, max_size=3), st.integers(1, 5))
 def test_results_do_not_depend_on_earlier_evaluations(

@@ -62,6 +62,7 @@ def test_the_printer_omits_declarations_and_fills_empty_blocks() -> None:
     assert source_of(lines_of(writer.statements)) == expected
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("switch", ["inlining", "shared_continuations", "invariant_cache"])
 def test_a_switch_changes_the_code_but_not_the_result(
     switch: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch

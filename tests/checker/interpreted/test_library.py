@@ -54,6 +54,7 @@ def without_native(*keys: tuple[str, str]) -> Iterator[None]:
         ROWS.update(taken)
 
 
+@pytest.mark.full(but=["Folds", "Bitwise", "Combinatorics", "DyadicRationals", "Quorum"])
 @pytest.mark.parametrize("module", APPLICATIONS)
 @settings(max_examples=sample_size(12), deadline=None)
 @given(seed=st.integers(0, 2**32))

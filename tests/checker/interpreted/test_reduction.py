@@ -97,6 +97,7 @@ FORMS = {
 }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("kind", [Canonical, Symmetric])
 def test_all_ways_to_put_points_into_small_states(group, kind):
     """States that differ only in the role of a point, or in the kind of a value, are different."""
@@ -167,6 +168,7 @@ Settles == <>[][FALSE]_x
 Keeps == [][y' = y]_x /\ <>[][FALSE]_y"""
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("group")
 @pytest.mark.parametrize("reduction", ["", "SYMMETRY All", "VIEW Seen", "VIEW Seen SYMMETRY All"])
 @pytest.mark.parametrize("claim", ["INVARIANT InP", "PROPERTY Stays", "PROPERTY Settles", "PROPERTY Keeps"])

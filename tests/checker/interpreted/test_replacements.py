@@ -7,7 +7,10 @@ from comitia.checker.results.check_result import Verdict
 
 from .models import problem
 
+pytestmark = pytest.mark.slow
 
+
+@pytest.mark.full(only=["compiled-BOOLEAN", "compiled-STRING"])
 @pytest.mark.parametrize("name", ["TRUE", "FALSE", "BOOLEAN", "STRING"])
 def test_a_built_in_name_replaces_a_constant_or_a_definition(tmp_path, engine, name):
     lines = [

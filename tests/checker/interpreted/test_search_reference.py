@@ -10,6 +10,8 @@ from comitia.checker.runs.interpreted import InterpretedEngine
 
 from .support import problem_of
 
+pytestmark = pytest.mark.slow
+
 SIZE = 9
 MODULE = r"""EXTENDS Naturals
 VARIABLE x

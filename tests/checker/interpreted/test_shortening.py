@@ -32,6 +32,7 @@ def simulated(folder, config):
     return result, states
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("config", "verdict", "noise"),
     [

@@ -36,6 +36,7 @@ def test_each_action_has_the_same_chance(tmp_path: Path) -> None:
     assert result.violated == "Near" and (result.stats.behaviours or 0) < 60
 
 
+@pytest.mark.full(only=["CONSTRAINT Near-incomplete-None"])
 @pytest.mark.parametrize(
     ("config", "verdict", "violated"),
     [

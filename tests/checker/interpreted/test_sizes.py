@@ -12,6 +12,8 @@ from comitia.checker.runs.interpreted import InterpretedEngine
 
 from .support import assume, problem_of
 
+pytestmark = pytest.mark.slow
+
 MODULES = "Integers, FiniteSets, FiniteSetsExt, Sequences, SequencesExt, TLC"
 HUGE = r"SUBSET SUBSET (1..36)"
 
@@ -100,7 +102,6 @@ def test_large_results_within_the_limits_are_built(tmp_path: Path) -> None:
     assert (result.error, result.verdict) == (None, Verdict.PASS)
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize(("start", "step"), [("3", "x * x"), ("<<1>>", r"x \o x"), ('"a"', r"x \o x")])
 def test_a_value_that_doubles_in_each_step_ends_the_search(tmp_path: Path, start: str, step: str) -> None:
     body = f"EXTENDS Integers, Sequences\nVARIABLE x\nInit == x = {start}\nNext == x' = {step}"
@@ -110,6 +111,7 @@ def test_a_value_that_doubles_in_each_step_ends_the_search(tmp_path: Path, start
     assert result.counterexample is not None and len(result.counterexample.steps) >= 20
 
 
+@pytest.mark.full(after=1)
 @pytest.mark.usefixtures("compiler")
 @pytest.mark.parametrize(
     ("start", "step"),
@@ -137,6 +139,7 @@ def test_huge_sets_work_without_expansion(tmp_path: Path) -> None:
     assert (result.error, result.verdict) == (None, Verdict.PASS)
 
 
+@pytest.mark.full
 @pytest.mark.usefixtures("compiler")
 def test_compiled_sets_have_the_same_bound(tmp_path: Path) -> None:
     body = r"""EXTENDS Integers, FiniteSets

@@ -10,6 +10,8 @@ from comitia.model.diagnostics import EvaluationError
 
 from .models import check, problem
 
+pytestmark = pytest.mark.slow
+
 MODULE = r"""---- MODULE M ----
 EXTENDS Integers, TLC
 CONSTANTS A, B
@@ -33,6 +35,7 @@ def test_fifteen_symmetric_values(tmp_path, form):
     assert check(symmetric_model(tmp_path, form, "abcdefghijklmno", "xy")).stats.distinct == 16
 
 
+@pytest.mark.full(after=3)
 @pytest.mark.parametrize("form", [*FORMS, r"OfB \cup Identity(A)", "Permutations(1..3)", r"OfB \cup Permutations(7)"])
 def test_the_group_equals_that_of_all_permutations(tmp_path, monkeypatch, form):
     def group(model, disabled):

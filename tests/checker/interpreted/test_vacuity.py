@@ -63,6 +63,7 @@ def test_actions_and_their_conjuncts(tmp_path: Path) -> None:
     ]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("engine", [InterpretedEngine(), CompiledEngine()])
 @pytest.mark.parametrize(
     ("section", "bound", "is_named"),
@@ -74,6 +75,7 @@ def test_a_constraint_that_excludes_every_first_step(tmp_path, engine, section, 
     assert (worded(engine.check(model, Limits(), Options()).warnings)[0] == expected) is is_named
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("engine", [InterpretedEngine(), CompiledEngine()])
 def test_an_action_that_changes_nothing(tmp_path: Path, engine: Engine) -> None:
     """An action that consists only of UNCHANGED stutters on purpose, and gets no warning."""
@@ -93,7 +95,7 @@ TypeOK == x \\in 0..9
     assert worded(engine.check(model).warnings) == (f"the action Vote ({place}) never changed a variable",)
 
 
-@pytest.mark.pinned
+@pytest.mark.slow
 def test_how_an_engine_simplifies_an_assignment_does_not_decide_a_warning(tmp_path, engine):
     """Only compiled code packs x and y. A warning in one engine would make `--strict` depend on the hand-over."""
     module = r"""---- MODULE Changes ----
@@ -155,6 +157,7 @@ Again == x \\in 0..Limit
 """
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("limit", "invariants", "expected"),
     [
@@ -261,6 +264,7 @@ Next == \\E p \\in {1, 2, 3} : Try(p)
 """
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("compiler")
 @pytest.mark.parametrize("engine", [InterpretedEngine(), CompiledEngine()], ids=["interpreted", "compiled"])
 def test_an_except_that_finds_no_field_or_argument(tmp_path: Path, engine: Engine) -> None:
@@ -294,6 +298,7 @@ Next == Again \\/ Both \\/ Late \\/ Step("Step") \\/ Odd
 """
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("compiler")
 @pytest.mark.parametrize("engine", [InterpretedEngine(), CompiledEngine()], ids=["interpreted", "compiled"])
 def test_why_an_action_is_disabled(tmp_path: Path, engine: Engine) -> None:
@@ -324,6 +329,7 @@ REASONS = {
 }
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("compiler")
 @pytest.mark.parametrize("engine", [InterpretedEngine(), CompiledEngine()], ids=["interpreted", "compiled"])
 def test_the_reason_is_the_guard_that_was_never_true(tmp_path: Path, engine: Engine) -> None:
@@ -350,6 +356,7 @@ Next == x' = (x + 1) % 3 \\/ {disjuncts}
     ]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("engine", [InterpretedEngine(), CompiledEngine()])
 def test_a_pruned_subset_of_the_wrong_size_satisfies_no_guard(tmp_path: Path, engine: Engine) -> None:
     guards = [r"4 \in t", r"{4, 5} \subseteq t", r"\A e \in t : e > 3", r"(5 \in t \/ 6 \in t)"]

@@ -59,6 +59,7 @@ def test_correct_actions_get_no_warning(tmp_path, step):
     assert warnings(tmp_path, step) == []
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("body", "assigning", "omitting"),
     [

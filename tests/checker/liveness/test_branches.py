@@ -15,6 +15,8 @@ from comitia.checker.liveness.formula import Always, Eventually, Formula, Or
 
 from .words import A, P, Q, branch_holds, holds, random_formula, random_word, simplified
 
+pytestmark = pytest.mark.slow
+
 NOT_P = f.negation(P)
 WEAK = Always(Eventually(f.disjunction([NOT_P, A])))
 STRONG = Or((Eventually(Always(NOT_P)), Always(Eventually(A))))

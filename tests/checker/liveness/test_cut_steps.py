@@ -5,7 +5,7 @@ from pathlib import Path
 import comitia
 import pytest
 
-pytestmark = pytest.mark.pinned
+pytestmark = pytest.mark.slow
 
 SERVER = r"""---- MODULE M ----
 EXTENDS Naturals, TLC

@@ -7,6 +7,8 @@ import pytest
 from comitia.checker.liveness import digraph
 from comitia.checker.liveness.digraph import NO_NODE, Digraph
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.fixture(params=[1, 3, digraph.WIDE_LEVEL])
 def graphs(request, monkeypatch) -> list[Digraph]:

@@ -13,6 +13,8 @@ from comitia.checker.liveness.graph import BehaviourGraph
 from comitia.checker.liveness.lasso import Lasso, find_lasso
 from comitia.checker.liveness.product import Product
 
+pytestmark = pytest.mark.slow
+
 Edges = list[tuple[int, int]]
 
 

@@ -10,6 +10,8 @@ from comitia.checker.liveness.formula import FALSE, TRUE, Always, And, Eventuall
 
 from .words import A, P, Q, holds, random_formula, random_word, simplified
 
+pytestmark = pytest.mark.slow
+
 NOT_P, NOT_Q = f.negation(P), f.negation(Q)
 P_RECURS, Q_RECURS = Always(Eventually(P)), Always(Eventually(Q))
 P_PERSISTS, Q_PERSISTS = Eventually(Always(P)), Eventually(Always(Q))

@@ -15,6 +15,8 @@ from ...campaigns.renamings import BUGS, compare
 from ...support import worded
 from ..compiled.support import make_model
 
+pytestmark = pytest.mark.slow
+
 QUEUE = r"""
 CONSTANT Node
 VARIABLE queue
@@ -99,12 +101,12 @@ def test_a_formula_beyond_the_limits_drops_the_set(tmp_path, monkeypatch, limit,
     assert f"more than {reason}" in worded(result.warnings)[0]
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize(("engine", "seed"), [(InterpretedEngine(), 1), (CompiledEngine(2), 4)], ids=["sets", "large"])
 def test_random_systems_get_the_unreduced_verdict(engine, seed):
     assert set(compare(seed, 10, engine).values()) == {("holds", "holds"), ("violated", "violated")}
 
 
+@pytest.mark.full
 @pytest.mark.parametrize("bug", BUGS)
 def test_the_campaign_finds_a_bug_in_the_renaming(bug):
     assert any(expected != reduced for expected, reduced in compare(0, 50, CompiledEngine(2), bug).values())

@@ -15,6 +15,8 @@ from ...support import worded
 from ..interpreted import models
 from .cases import FAILS, HOLDS, OTHERS, lift
 
+pytestmark = pytest.mark.slow
+
 CASES = [
     *((spec, formula, True) for spec, formula in HOLDS),
     *((spec, formula, False) for spec, formula in FAILS),
@@ -27,7 +29,6 @@ def check(folder: Path, spec: str, *formulas: str, statements: str = "", options
     return InterpretedEngine().check(problem, options=options or Options(vacuity=False))
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize(("spec", "formula", "holds"), CASES)
 def test_a_property(spec: str, formula: str, holds: bool, tmp_path: Path) -> None:
     result = check(tmp_path, spec, formula)
@@ -73,7 +74,6 @@ def test_the_first_violated_property_is_named(tmp_path: Path) -> None:
     assert [one.violated for one in result.violations] == ["Prop1"]
 
 
-@pytest.mark.pinned
 def test_a_property_with_a_part_of_each_kind(tmp_path: Path) -> None:
     """A PROPERTY may conjoin an initial condition, an invariant, an action property and a liveness formula.
 

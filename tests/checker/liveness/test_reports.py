@@ -20,6 +20,8 @@ from comitia.checker.commands.cli import main
 from ...archive import read_archive
 from .cases import lift
 
+pytestmark = pytest.mark.slow
+
 CASES = sorted((Path(__file__).parent.parent.parent / "testdata" / "liveness").glob("*.txt"))
 EXPECTED, OUTPUT = "expected", "out.json"
 TIMES = re.compile(r"; [\d.]+ s, search at [\d,]+ states/s, ")
@@ -69,6 +71,7 @@ CHECK = (
 )
 
 
+@pytest.mark.full(but=["[](floor < 3)-False"])
 @pytest.mark.parametrize(("formula", "is_loaded"), [("[](floor < 3)", False), ("[]<>(floor = 1)", True)])
 def test_numpy_is_imported_only_for_temporal_properties(formula: str, is_loaded: bool, tmp_path: Path) -> None:
     target = lift(tmp_path, "Weak", [formula])

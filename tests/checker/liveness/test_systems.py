@@ -24,6 +24,8 @@ from ...differential.generator.systems import (
 )
 from .support import lasso_of, results
 
+pytestmark = pytest.mark.slow
+
 FORMULAS, LENGTH, WALKS = 3, 5, 150
 """The sizes of the test on each random transition system.
 
@@ -32,13 +34,13 @@ WALKS random lassos.
 """
 
 
+@pytest.mark.full(only=["3", "4"])
 @pytest.mark.sampled(8)
 @pytest.mark.parametrize("seed", range(40))
 def test_formulas_that_tlc_handles(seed: int, tmp_path: Path) -> None:
     check(seed, tmp_path, free=False)
 
 
-@pytest.mark.pinned
 @pytest.mark.sampled(8)
 @pytest.mark.parametrize("seed", range(40))
 def test_formulas_with_actions_anywhere(seed: int, tmp_path: Path) -> None:

@@ -19,6 +19,8 @@ from comitia.model.diagnostics import UnsupportedError
 
 from .words import A, LetterEvaluator, P, Q, Word, graph_of, holds, random_formula, random_word, simplified
 
+pytestmark = pytest.mark.slow
+
 RESPONSE = Always(f.disjunction([f.negation(P), Eventually(Q)]))
 
 

@@ -6,6 +6,8 @@ from comitia.model.diagnostics import UnsupportedError
 
 from ..interpreted.support import check
 
+pytestmark = pytest.mark.slow
+
 MODULE = r"""EXTENDS Integers
 VARIABLES x, y
 Init == x = 0 /\ y = 0
@@ -24,7 +26,6 @@ def checked(folder, formula):
     return check(folder, MODULE + formula, "SPECIFICATION Spec PROPERTY Property")
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize(
     ("holds", "fails"),
     [

@@ -31,6 +31,8 @@ from comitia.model.semantics import ir
 from comitia.model.values.core import sequence
 from comitia.model.values.text import show
 
+pytestmark = pytest.mark.slow
+
 RULES = r"""
 VARIABLES x, y, seen
 Limit == 3
@@ -128,6 +130,7 @@ def reference(root: Path, path: Path, ids, budget: int) -> dict[str, str]:
     return found
 
 
+@pytest.mark.full
 @pytest.mark.parametrize(
     "config",
     [
@@ -154,6 +157,7 @@ def test_equal_counts_are_not_equal_behaviour(tmp_path):
     assert outcomes(path, only=["Next:plus:1"]) == {"Next:plus:1": "differs"}
 
 
+@pytest.mark.full
 def test_budget_and_later_models(tmp_path):
     path = write(tmp_path, COUNTER, NO_PROPERTY)
     assert outcomes(path, only=["Next:drop"], budget=50) == {"Next:drop:1": "undecided"}
@@ -168,6 +172,7 @@ def test_cheapest_model_comes_first(tmp_path):
     assert comitia.mutate(path, path.with_suffix(".cfg"), small, only=["Next:drop"]).models == (str(small),)
 
 
+@pytest.mark.full
 def test_endless_evaluation_affects_only_its_mutant(tmp_path, monkeypatch):
     monkeypatch.setattr(trial, "LEAST_SECONDS", 0.5)
     guard = r"Next == ~ (x > 5 /\ \A a, b, c, d \in 0..999 : a + b + c + d + x >= 0) /\ "
@@ -193,6 +198,7 @@ def test_simulated_model(tmp_path, monkeypatch, engine_name):
     assert found == {"Next:drop:1": "unreached", "Next:drop:2": "killed", "Small:minus:1": "differs"}
 
 
+@pytest.mark.full
 def test_a_simulation_with_temporal_properties_is_compiled(tmp_path, monkeypatch, compiler):
     simulate_models(monkeypatch, Simulation(20, 30, 1))
     path = write(tmp_path, RULES, "SPECIFICATION Spec PROPERTY Live CHECK_DEADLOCK FALSE")
@@ -201,6 +207,7 @@ def test_a_simulation_with_temporal_properties_is_compiled(tmp_path, monkeypatch
     assert "killed" in expected.values() and outcomes(path, only=["Reset"], engine="compiled") == expected
 
 
+@pytest.mark.full(but=["interpreted"])
 def test_steps_outside_the_constraints_are_reported(tmp_path, engine_name):
     path = write(tmp_path, COUNTER + "Low == x < 2", f"{NO_PROPERTY} CONSTRAINT Low")
     wider = write(tmp_path, "VARIABLE x\nINSTANCE M", f"{NO_PROPERTY} CONSTRAINT Safe", "Wider")
@@ -311,14 +318,12 @@ def test_removed_step_under_a_view(tmp_path, monkeypatch):
     assert outcomes(path, only=["Next:reverse"], accept=["reduction View"]) == {"Next:reverse:1": "killed"}
 
 
-@pytest.mark.pinned
 def test_a_violation_behind_a_view_makes_a_model_unusable(tmp_path):
     body = r"VARIABLES x, y  Init == x = 0 /\ y = 0  Next == x' = 1 - x /\ y' \in {0, x}  View == x  Safe == y = 0"
     result = run(write(tmp_path, body, f"{SAFETY} VIEW View"), "--engine=interpreted")
     assert result.exit_code == 255 and "it does not pass without a mutation: Safe is violated" in result.output
 
 
-@pytest.mark.pinned
 def test_the_doubts_of_each_model_count_until_it_accepts_them(tmp_path):
     config = f"{NO_DEADLOCK} INVARIANT Idle"
     path = write(tmp_path, COUNTER + "Idle == x > 9 => x = 0", config)
@@ -351,7 +356,6 @@ def test_mutants_write_to_private_copies(tmp_path, monkeypatch, engine_name):
     assert set(found.values()) == {"undecided"} and Path("log").read_text() == "mine\n"
 
 
-@pytest.mark.pinned("interpreted")
 def test_the_memory_of_the_caller_does_not_count_against_a_mutant(tmp_path, monkeypatch, engine_name):
     monkeypatch.setattr(trial, "LEAST_BYTES", resident_bytes() // 2)
     monkeypatch.setattr(trial, "STATE_BYTES", 1)
@@ -360,6 +364,7 @@ def test_the_memory_of_the_caller_does_not_count_against_a_mutant(tmp_path, monk
     assert outcomes(path, only=["Next:drop:1"], engine=engine_name) == {"Next:drop:1": "killed"}
 
 
+@pytest.mark.full(but=["interpreted"])
 def test_ordering_of_models_writes_to_private_copies(tmp_path, monkeypatch, engine_name):
     monkeypatch.chdir(tmp_path)
     Path("log").write_text("mine")
@@ -368,6 +373,7 @@ def test_ordering_of_models_writes_to_private_copies(tmp_path, monkeypatch, engi
     assert found == {"Next:drop:1": "killed"} and Path("log").read_text() == "mine"
 
 
+@pytest.mark.full(after=1)
 @pytest.mark.parametrize(
     "fairness", [r"\A p \in 1..N : WF_x(Go(p))", "Fair(1..N)", r"LET S == 1..N IN \A p \in S : WF_x(Go(p))"]
 )
@@ -380,6 +386,7 @@ def test_mutants_change_the_sets_of_fairness_conditions(tmp_path, fairness, engi
     assert found == reference(path, path, found, 50)
 
 
+@pytest.mark.full(after=1)
 @pytest.mark.parametrize(
     "body",
     [
@@ -400,6 +407,7 @@ def test_reason_does_not_pass_to_another_mutant(tmp_path, body):
     assert list(outcomes(tmp_path / "M.tla", only=[new.key])) == [new.id]
 
 
+@pytest.mark.full
 def test_rules_that_are_left_out_are_reported(tmp_path):
     path = write(tmp_path, START + r"Next == x < 3 /\ Up  Far == x < 9 /\ Up")
     root = write(tmp_path, "VARIABLE x\nINSTANCE M\nGo == x < 8 /\\ Far", "INIT Init NEXT Go INVARIANT Safe", "Root")
@@ -443,12 +451,14 @@ def bundled_mutants(protocol: str, module: str, listing=mutants_of) -> list[Muta
     return listing(find_module([find_target(one.name) for one in catalog() if one.protocol == protocol], module))
 
 
+@pytest.mark.full
 def test_rules_inside_filters_are_mutated():
     rule = r"drop `\/ log[i][k].term = currentTerm[i]"
     assert any(one.change.startswith(rule) for one in bundled_mutants("raft", "RaftExtended"))
     assert "use >= in `c[1] <= b[1]`" in {one.change for one in bundled_mutants("pbft", "PBFT")}
 
 
+@pytest.mark.full(but=["tendermint"])
 @pytest.mark.parametrize("path", sorted(specs_folder().glob(f"*/{SURVIVORS}")), ids=lambda path: path.parent.name)
 def test_bundled_reasons_name_mutants(path):
     for module, reasons in read_reasons(path).items():

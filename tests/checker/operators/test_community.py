@@ -21,6 +21,8 @@ from comitia.model.problem import NamedExpr, Problem
 from comitia.model.semantics import ir
 from comitia.model.source import Source
 
+pytestmark = pytest.mark.slow
+
 LEFT_OUT = {
     "DotDiGraph": "compares fingerprints of values, by the polynomial that TLC happens to use",
     'ToJsonObject("a" :> 1 @@ "b"': "fields of a function come in the order in which @@ puts them together",

@@ -8,6 +8,8 @@ from comitia.checker.runs.interpreted import InterpretedEngine
 
 from ..interpreted.models import problem
 
+pytestmark = pytest.mark.slow
+
 ENGINES = [InterpretedEngine, CompiledEngine]
 LIBRARY = [
     "Cardinality(SimplePath([node |-> 1..3 * n, edge |-> {<<i, i + 1>> : i \\in 1..11}])) = 78",
@@ -59,12 +61,14 @@ def checked(folder, engine, formulas):
     return engine().check(problem(folder, config, f"{MODULE}{definitions}===="))
 
 
+@pytest.mark.full(but=["CompiledEngine"])
 @pytest.mark.parametrize("engine", ENGINES)
 def test_library_operators_have_the_values_and_the_cost_of_tlc(tmp_path, engine):
     result = checked(tmp_path, engine, LIBRARY)
     assert result.verdict is Verdict.PASS, result.error or result.violated
 
 
+@pytest.mark.full(but=["InterpretedEngine"])
 @pytest.mark.parametrize("engine", ENGINES)
 def test_a_guarded_constant_waits_for_its_first_use(tmp_path, engine, monkeypatch):
     monkeypatch.setattr(constant_folding, "MAX_STEPS", 10_000)

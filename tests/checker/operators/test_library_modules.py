@@ -10,6 +10,8 @@ from comitia.checker.results.check_result import CheckResult, Verdict
 from comitia.checker.targets.catalog import find_target
 from comitia.model.diagnostics import SemanticError
 
+pytestmark = pytest.mark.slow
+
 VARIANTS = """---- MODULE Tagged ----
 EXTENDS Apalache, Variants, Integers
 VARIABLE
@@ -70,7 +72,6 @@ def test_a_specifications_definitions_override_reexported_ones(extended: str, tm
     assert (result.verdict, result.stats.generated, result.stats.distinct) == (Verdict.PASS, 2, 1)
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize("imported", ["EXTENDS Middle", "INSTANCE Middle", "LOCAL INSTANCE Middle"])
 @pytest.mark.parametrize(
     "middle",
@@ -101,7 +102,6 @@ Inv == x \\in {{2, 7}}
         check(tmp_path, own.replace("Inv ==", "Last(a, b) == a\nInv =="), "CONSTANT Max = 7")
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize(
     "units",
     [

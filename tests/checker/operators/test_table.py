@@ -3,6 +3,7 @@
 import inspect
 import re
 
+import pytest
 from comitia.checker.compiled.generate import operators as cpp
 from comitia.checker.compiled.generate import unit  # noqa: F401  # registers the node emitters
 from comitia.checker.compiled.generate.callbacks import GET_AND_SET
@@ -24,6 +25,8 @@ from comitia.model.syntax.parser import parse_module
 from comitia.model.values import set_operators, sets
 
 from ..interpreted.support import new_registers
+
+pytestmark = pytest.mark.slow
 
 BUILT_IN = {(operator.module, operator.name): operator for operator in all_operators()}
 ONLY_IN_USERS_FILES = {("TransitiveClosure", "Warshall"), ("Bitwise", "And"), ("Bitwise", "Or"), ("Bitwise", "Xor")}

@@ -27,6 +27,8 @@ from ...campaigns.disk_search import on_disk
 from ...support import run as run_command
 from ...support import worded
 
+pytestmark = pytest.mark.slow
+
 HEAD = "EXTENDS Integers, Sequences, FiniteSets, TLC, TLCExt, Randomization\nVARIABLE x\n"
 DEQUE = "-Dtlc2.tool.queue.IStateQueue=StateDeque"
 ENGINES = ["interpreted", "compiled"]
@@ -264,6 +266,7 @@ def tuples(output: str) -> str:
     return " ".join(line for line in output.splitlines() if line.startswith("<<"))
 
 
+@pytest.mark.full(after=15)
 @pytest.mark.parametrize(
     ("name", "chosen"),
     [
@@ -277,6 +280,7 @@ def test_the_exit_code_and_output_are_those_of_tlc(run, name, chosen):
     assert (code, tuples(output)) == (case.code, case.printed), output
 
 
+@pytest.mark.full(but=["generate"])
 @pytest.mark.parametrize("name", ["generate", "generate-from-large-sets"])
 def test_both_engines_generate_the_same_behaviours(run, name):
     case = CASES[name]
@@ -454,7 +458,6 @@ def test_a_checkpoint_records_counted_files_and_warns_of_programs(run, monkeypat
     assert code == 0 and "does not record the output of true" in output
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize("engine", ENGINES)
 def test_a_resumed_pass_with_an_unrecorded_input_is_inconclusive(engine, tmp_path, monkeypatch, compiler):
     monkeypatch.chdir(tmp_path)
@@ -466,6 +469,17 @@ def test_a_resumed_pass_with_an_unrecorded_input_is_inconclusive(engine, tmp_pat
     assert resumed.exit_code == 3 and "inconclusive (left_out checkpoint)" in resumed.output
 
 
+@pytest.mark.full(
+    only=[
+        "IF x > TLCGet(1) THEN TLCSet(1, x) ELSE TRUE-TRUE-0-compiled",
+        "x > TLCGet(1) => TLCSet(1, x)-x = 9-13-compiled",
+        'TLCSet(1, TLCGet(1) + 1) /\\\\ TLCGet(2) < TLCGet("level")-TRUE-0-compiled',
+        "IF TLCGet(1) < 2 THEN TLCSet(1, x) ELSE FALSE-TRUE-77-compiled",
+        "TLCSet(1, x)-TLCSet(3, TLCGet(1)) /\\\\ TLCGet(3) = 2-77-compiled",
+        "LET Do(F(_, _)) == F(1, x) IN Do(TLCSet)-TLCGet(1) = 2-77-compiled",
+        'CSVWrite("a", <<>>, "rows")-CSVRecords("./rows") > 0-77-compiled',
+    ]
+)
 @pytest.mark.parametrize("engine", ENGINES)
 @pytest.mark.parametrize(
     ("step", "goal", "code"),

@@ -1,6 +1,10 @@
 """The answer at the top of the HTML report, for checks and replays."""
 
+import pytest
+
 from ...tools.browser import write_page
+
+pytestmark = pytest.mark.slow
 
 MODULE = r"""---- MODULE Count ----
 EXTENDS Naturals

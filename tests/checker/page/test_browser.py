@@ -14,6 +14,8 @@ from comitia.checker.histories.recorder import Recorder
 from ...support import needs
 from ...tools.browser import serving, write_page
 
+pytestmark = pytest.mark.slow
+
 HOSTILE = "</script><img src=x onerror=alert(1)><!--'"
 BIG = 2**70 + 1
 RING = rf"""---- MODULE Ring ----
@@ -313,6 +315,7 @@ def choose_among_arguments(page, expect, ring):
         page.goto("about:blank")
 
 
+@pytest.mark.full(but=["see_the_blocked_actions"])
 @needs("playwright")
 @pytest.mark.parametrize(
     "scenario",
@@ -332,7 +335,6 @@ def test_a_report_in_a_browser(scenario, page, expect, ring):
 
 
 @needs("playwright")
-@pytest.mark.pinned
 @pytest.mark.parametrize("scenario", [explore_by_keyboard, choose_among_arguments])
 def test_the_explorer_in_a_browser(scenario, page, expect, ring):
     scenario(page, expect, ring)

@@ -6,6 +6,8 @@ from comitia.checker.commands.cli import main
 
 from ...tools.browser import write_page
 
+pytestmark = pytest.mark.slow
+
 VOTING = r"""---- MODULE Voting ----
 CONSTANT Node
 VARIABLES role, pool
@@ -80,6 +82,7 @@ RECEIVERS = {
 }
 
 
+@pytest.mark.full(but=["paxos", "hotstuff"])
 @pytest.mark.parametrize("protocol", RECEIVERS)
 def test_each_message_of_a_protocol_reaches_the_actions_that_handle_it(tmp_path, protocol):
     result, (run,) = write_page(tmp_path / "run.html", "simulate", protocol)

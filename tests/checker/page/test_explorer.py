@@ -10,7 +10,7 @@ import pytest
 from ...support import needs, run
 from ...tools.browser import serving
 
-pytestmark = [needs("playwright"), pytest.mark.pinned]
+pytestmark = [pytest.mark.slow, needs("playwright")]
 
 COUNTER = r"""---- MODULE Counter ----
 EXTENDS Naturals

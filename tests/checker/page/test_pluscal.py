@@ -4,6 +4,8 @@ import pytest
 
 from ...tools.browser import write_page
 
+pytestmark = pytest.mark.slow
+
 BODY = "{ a: while (TRUE) { x := 1; b: await x = 1; x := 2; c: Set(3); } }"
 
 

@@ -10,7 +10,7 @@ from ...support import needs, run
 from ...tools.browser import SAVED_FILE, write_page
 from ...tools.runner import ROOT
 
-pytestmark = needs("playwright")
+pytestmark = [pytest.mark.slow, needs("playwright")]
 
 PHONE = {"width": 390, "height": 780}
 INTERPRETED = ("--engine", "interpreted")
@@ -62,6 +62,7 @@ def show(page, *arguments):
     return result
 
 
+@pytest.mark.full
 def test_each_step_can_be_read_on_a_phone(page, expect, lesson):
     page.goto(lesson)
     page.set_viewport_size(PHONE)
@@ -73,6 +74,7 @@ def test_each_step_can_be_read_on_a_phone(page, expect, lesson):
     assert row["y"] < ring["y"] < row["y"] + row["height"] - ring["height"]
 
 
+@pytest.mark.full
 def test_a_tap_opens_the_details_beside_a_control_for_the_next_step(page, expect, lesson):
     page.set_viewport_size(PHONE)
     page.goto(lesson)
@@ -107,6 +109,7 @@ def test_a_history_fits_a_phone(page, expect):
         assert bar.bounding_box()["x"] >= clients["width"]
 
 
+@pytest.mark.full
 def test_a_refused_log_names_its_line(page, expect):
     show(page, "validate", "run.ndjson", "--spec", "raft")
     expect(page.locator("#why .location")).to_have_text("In event 9, at run.ndjson:7")
@@ -115,6 +118,7 @@ def test_a_refused_log_names_its_line(page, expect):
     expect(page.locator(".row.match")).to_have_class(re.compile("refused"))
 
 
+@pytest.mark.full
 def test_a_malformed_history_is_named_and_leaves_no_green_page(page, expect):
     Path("good.edn").write_text(WRITE + READ)
     Path("cut.edn").write_text(WRITE + READ[:-9])
@@ -145,6 +149,7 @@ def test_a_pass_says_what_was_checked_and_an_inconclusive_result_why(page, expec
         expect(page.locator("#legend")).to_be_hidden()
 
 
+@pytest.mark.full
 def test_a_page_is_red_if_its_command_fails_without_a_violation(page, expect):
     show(page, "check", "Queue.tla", "--constant", "Size=6", "--expect", "violation", *INTERPRETED)
     expect(page.locator("#verdict.fail")).to_contain_text("none was found")
@@ -156,6 +161,7 @@ def test_a_page_is_red_if_its_command_fails_without_a_violation(page, expect):
     expect(page.locator("#why")).to_contain_text("never reached: LeaderChanged")
 
 
+@pytest.mark.full
 def test_a_page_says_how_many_traces_it_leaves_out(page, expect):
     names = [f"run{number}.ndjson" for number in range(13)]
     for name in names:
@@ -164,6 +170,7 @@ def test_a_page_says_how_many_traces_it_leaves_out(page, expect):
     expect(page.locator("#remark")).to_contain_text("10 of 13 traces")
 
 
+@pytest.mark.full
 def test_the_search_and_the_arrow_keys_follow_the_screen(page, expect, lesson):
     page.goto(lesson)
     for control, number in (("since step 6", 7), ("from s2 at 3", 4)):
@@ -176,6 +183,7 @@ def test_the_search_and_the_arrow_keys_follow_the_screen(page, expect, lesson):
     assert page.evaluate(CUT_OFF, "#source .ruled") == []
 
 
+@pytest.mark.full
 def test_messages_are_named_and_keep_their_colours(page, expect):
     colours = []
     for name in ("core-beyond-f", "lesson-trust-primary"):

@@ -16,7 +16,7 @@ from comitia.model.warning_kinds import Notice, WarningKind
 
 from .support import STORE
 
-pytestmark = pytest.mark.skipif(sys.platform != "linux", reason="needs Linux")
+pytestmark = [pytest.mark.slow, pytest.mark.skipif(sys.platform != "linux", reason="needs Linux")]
 
 
 def strike(kind="partition", answering=("n0",), **signs):

@@ -11,7 +11,7 @@ from comitia import RunFailed
 
 EXAMPLE = Path(__file__).parents[3] / "docs/examples/etcd/test_etcd.py"
 
-pytestmark = pytest.mark.skipif(not shutil.which("etcd"), reason="needs etcd")
+pytestmark = [pytest.mark.full, pytest.mark.skipif(not shutil.which("etcd"), reason="needs etcd")]
 
 
 @pytest.fixture

@@ -27,7 +27,7 @@ from comitia.checker.results.exercised import Exercised
 from . import store
 from .support import STORE, call, command, failure_of
 
-pytestmark = pytest.mark.skipif(sys.platform != "linux", reason="needs Linux")
+pytestmark = [pytest.mark.slow, pytest.mark.skipif(sys.platform != "linux", reason="needs Linux")]
 
 
 def refuse_at_followers(node, *request):
@@ -100,7 +100,6 @@ def test_a_mistake_in_ready_ends_the_test():
         replace(STORE, ready=lambda nodes: __import__("absent_library")).check(1)
 
 
-@pytest.mark.pinned
 def test_a_follower_may_listen_only_for_its_clients():
     def follower_for_clients(node):
         return [*command(node)[:-1], node.client] if node.index else command(node)
@@ -111,7 +110,6 @@ def test_a_follower_may_listen_only_for_its_clients():
     assert replace(STORE, command=follower_for_clients, call=ask_own_port, faults=[]).check(1).startswith("no error")
 
 
-@pytest.mark.pinned
 def test_with_ready_a_follower_need_neither_listen_nor_answer(set_schedule):
     def silent_follower(node):
         return "sleep 600" if node.index else command(node)
@@ -135,7 +133,6 @@ def await_all_nodes(monkeypatch):
     monkeypatch.setattr(Run, "_await_write", await_answers)
 
 
-@pytest.mark.pinned
 def test_a_node_that_never_rejoins_fails(set_schedule, monkeypatch, short_waits):
     def refuse_after_restart(node, function, *request):
         if node.restarted and function == "read":  # Its writes must not hide that.
@@ -151,7 +148,6 @@ def test_a_node_that_never_rejoins_fails(set_schedule, monkeypatch, short_waits)
     assert "the last read at n1: Refused: broken" in str(failure)
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize(("moment", "delay"), [("_play_round", 0), ("_read_all_keys", 0), ("_play_round", 0.3)])
 def test_a_node_that_freezes_without_a_fault_fails(moment, delay, monkeypatch, short_waits):
     def freeze(run, *arguments):
@@ -174,7 +170,6 @@ def test_a_node_that_freezes_without_a_fault_fails(moment, delay, monkeypatch, s
     assert failure.rule == "node failed" and "n1 stopped answering" in str(failure)
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize(("answers_again", "count"), [("n0 n1", 2), ("n1", 1)], ids=["both", "a deposed leader"])
 def test_nodes_count_as_side_by_side_only_if_each_answers_again(answers_again, count, monkeypatch):
     def read_at(names):
@@ -191,7 +186,6 @@ def test_nodes_count_as_side_by_side_only_if_each_answers_again(answers_again, c
     assert run._answering_count == count
 
 
-@pytest.mark.pinned
 def test_the_next_fault_waits_for_a_victim_that_recovers_slowly(set_schedule, monkeypatch):
     refusals = []
 
@@ -228,7 +222,6 @@ def test_only_reads_within_a_partition_count_as_answered():
     assert counts == {"succeeded": 1, "refused": 1, "unanswered": 2}
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize(("succeeded", "unanswered", "is_doubtful"), [(1, 2, True), (20, 2, False), (0, 0, False)])
 def test_reads_that_hang_at_a_cut_off_node_are_reported_without_a_warning(succeeded, unanswered, is_doubtful):
     reads = Counter(succeeded=succeeded, refused=30, unanswered=unanswered)
@@ -240,7 +233,6 @@ def test_reads_that_hang_at_a_cut_off_node_are_reported_without_a_warning(succee
     assert "warning" not in report
 
 
-@pytest.mark.pinned
 def test_an_old_key_that_only_one_node_has_lost_is_found(set_schedule, monkeypatch):
     def await_third_key(run, backoff_seconds):
         run._wait(lambda: run.clients._keys._shared > 1, 120)

@@ -12,7 +12,7 @@ from comitia.model.warning_kinds import Notice, WarningKind
 
 from .support import STORE, command
 
-pytestmark = pytest.mark.skipif(sys.platform != "linux", reason="needs Linux")
+pytestmark = [pytest.mark.slow, pytest.mark.skipif(sys.platform != "linux", reason="needs Linux")]
 
 
 def warn_if(monkeypatch, condition):
@@ -20,7 +20,6 @@ def warn_if(monkeypatch, condition):
     monkeypatch.setattr(api, "warnings_of", lambda _, results: [advice] * condition(results))
 
 
-@pytest.mark.pinned
 def test_a_pass_that_warns_keeps_its_first_such_run_with_marked_output(monkeypatch):
     def greeting(node):
         return ["sh", "-c", 'echo started; exec "$@"', "sh", *command(node)]
@@ -51,7 +50,6 @@ def test_a_warning_that_later_runs_make_up_for_keeps_nothing(monkeypatch):
     assert not Path("failed-runs").exists()
 
 
-@pytest.mark.pinned
 def test_a_folder_that_cannot_be_kept_fails_no_pass(monkeypatch):
     warn_if(monkeypatch, bool)
     Path("failed-runs").touch()

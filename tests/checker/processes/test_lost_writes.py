@@ -20,10 +20,9 @@ from ...campaigns.lost_writes import store_with, waiting_call
 from .faulty_store import BUGS
 from .support import STORE, call, command, failure_of
 
-pytestmark = pytest.mark.skipif(sys.platform != "linux", reason="needs Linux")
+pytestmark = [pytest.mark.slow, pytest.mark.skipif(sys.platform != "linux", reason="needs Linux")]
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize("bug", BUGS)
 def test_one_fault_shows_a_lost_or_reordered_write(bug):
     """The campaign `lost_writes` measures how often it does."""
@@ -33,7 +32,6 @@ def test_one_fault_shows_a_lost_or_reordered_write(bug):
     assert raised.value.rule == "not linearizable"
 
 
-@pytest.mark.pinned
 def test_a_pass_counts_writes_that_were_read_back_and_asks_nothing_new_of_a_client():
     calls, threads = [], set()
 
@@ -120,7 +118,6 @@ def test_while_no_key_is_shared_updates_and_inserts_take_turns_but_spare_the_res
     assert [write(keys, "ok") in reserve for _ in range(5)] == [True, False, True, False, False]
 
 
-@pytest.mark.pinned
 def test_a_store_that_saves_only_at_an_insert_fails():
     values, saved = {}, {}
 
@@ -138,7 +135,6 @@ def test_a_store_that_saves_only_at_an_insert_fails():
         replace(STORE, call=saving_call, count=1, faults=["crash"], schedule=schedule, outage=5).check(3)
 
 
-@pytest.mark.pinned
 def test_a_value_that_was_read_must_last_although_its_write_was_never_acknowledged():
     values, uncommitted, shown = {}, {}, threading.Event()
 
@@ -158,7 +154,6 @@ def test_a_value_that_was_read_must_last_although_its_write_was_never_acknowledg
     assert failure_of(call=dirty_call, schedule=["pause of n1"], outage=2).rule == "not linearizable"
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize("followers", [(), ("n1",)])
 def test_a_store_that_drops_updates_of_keys_from_before_a_crash_fails(followers):
     values, old_keys = {}, set()
@@ -194,7 +189,6 @@ def test_neither_a_closing_write_nor_a_replaced_value_is_replaced():
     assert [keys.overwrite_last_write(victim, "other") for victim in "abcd"] == [False, False, True, False]
 
 
-@pytest.mark.pinned
 def test_only_a_second_crash_in_a_burst_looks_for_a_repeated_write(monkeypatch):
     victims, inserters = [], []
     monkeypatch.setattr(Clients, "prompt_overwrites", lambda _, names: victims.append(names))
@@ -247,7 +241,6 @@ def random_history(draw, functions, path):
     return monitor.has_violation
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize("functions", [("read", "write"), ("read", "write", "cas")], ids=["registers", "cas"])
 def test_the_monitor_invents_no_violation_and_misses_none_without_cas(functions):
     checker, draw, path = HistoryChecker("kv"), random.Random(0), Path("history.jsonl")
@@ -258,7 +251,6 @@ def test_the_monitor_invents_no_violation_and_misses_none_without_cas(functions)
     assert verdicts - allowed_misses == {(True, True), (False, False)}
 
 
-@pytest.mark.pinned
 def test_a_run_ends_at_its_first_wrong_answer_even_within_a_fault():
     def invent_during_pause(node, function, key, value):
         is_paused = "start-pause" in (node.folder.parent / "history.jsonl").read_text()
@@ -270,7 +262,6 @@ def test_a_run_ends_at_its_first_wrong_answer_even_within_a_fault():
     assert 'schedule=[\n    "pause of n1 for 3600 s",\n]' in str(failure)
 
 
-@pytest.mark.pinned
 def test_a_run_that_ends_early_never_passes(monkeypatch):
     monkeypatch.setattr(Monitor, "refuse_write", lambda *_: None)
     monkeypatch.setattr(Monitor, "observe", lambda monitor, *_: setattr(monitor, "has_violation", True))

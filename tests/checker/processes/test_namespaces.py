@@ -23,7 +23,7 @@ from comitia.checker.processes.schedule import ALL_KINDS, Fault
 
 from .support import STORE, call, command, failure_of, in_private_network
 
-pytestmark = pytest.mark.skipif(sys.platform != "linux", reason="needs Linux")
+pytestmark = [pytest.mark.slow, pytest.mark.skipif(sys.platform != "linux", reason="needs Linux")]
 
 NETWORKED = replace(STORE, network="namespaces")
 NAMES = "n0", "n1", "n2"
@@ -36,7 +36,6 @@ def udp_socket_in(namespace):
     return created
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize(
     ("fault", "cut"),
     [
@@ -72,7 +71,6 @@ def test_a_partition_drops_exactly_its_links_until_it_ends(fault, cut):
         assert router.held == len(cut.split())
 
 
-@pytest.mark.pinned
 @in_private_network
 def test_a_correct_store_passes_all_faults_from_a_thread_with_closures():
     hosts = set()
@@ -90,13 +88,13 @@ def test_a_correct_store_passes_all_faults_from_a_thread_with_closures():
     assert len(hosts) == 3
 
 
-@pytest.mark.pinned
 @in_private_network
 def test_a_lost_write_is_found():
     forgetful = partial(command, variant="forgetful")
     assert failure_of(network="namespaces", command=forgetful, faults=["crash"], count=1).rule == "not linearizable"
 
 
+@pytest.mark.full
 @in_private_network
 def test_programs_and_lasting_threads_of_a_client_reach_the_nodes_of_each_run():
     hosts = []
@@ -121,7 +119,6 @@ def test_two_runs_at_once_keep_apart():
         assert all(report.startswith("no error found") for report in pool.map(store.check, [[1], [2]]))
 
 
-@pytest.mark.pinned
 @in_private_network
 def test_no_link_and_no_route_leads_outside():
     from pyroute2 import IPRoute
@@ -172,7 +169,6 @@ def ask_first_node(node, *request):
     return call(node.cluster[0], *request)
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize("kind", ["partition", "one-way-partition"])
 @in_private_network
 def test_partitions_that_drop_nothing_fail(kind, set_schedule):
@@ -182,7 +178,6 @@ def test_partitions_that_drop_nothing_fail(kind, set_schedule):
     assert "no partition has dropped a packet" in str(failure)
 
 
-@pytest.mark.pinned
 @in_private_network
 def test_partial_partitions_that_drop_nothing_are_inconclusive(set_schedule):
     set_schedule(Fault("partial-partition", ("n1",), 0, peers=("n2",)))
@@ -190,7 +185,6 @@ def test_partial_partitions_that_drop_nothing_are_inconclusive(set_schedule):
     assert failure.rule == "inconclusive" and "no partition has dropped a packet" in str(failure)
 
 
-@pytest.mark.pinned
 @in_private_network
 def test_the_wait_after_a_partition_allows_for_the_backoff_of_tcp(set_schedule, monkeypatch):
     def noted_wait(run, condition, seconds):
@@ -219,6 +213,7 @@ def test_clients_that_reach_no_node_are_told_of_proxies(short_waits, monkeypatch
     assert re.search("hint: unset .*http_proxy", report)
 
 
+@pytest.mark.full
 @pytest.mark.parametrize("has_ready", [False, True])
 @in_private_network
 def test_a_port_on_the_private_loopback_is_named(has_ready, monkeypatch):

@@ -12,6 +12,8 @@ import pytest
 from comitia.checker.fault_tests.outages import is_outage
 from comitia.impl.runtime import OutcomeUnknown
 
+pytestmark = pytest.mark.slow
+
 
 def raised(statement):
     try:
@@ -22,7 +24,6 @@ def raised(statement):
     return caught.value
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize(
     ("error", "expected"),
     [

@@ -16,7 +16,7 @@ from comitia.checker.processes.schedule import ALL_KINDS, KINDS
 
 from .support import STORE, call, command, failure_of
 
-pytestmark = pytest.mark.skipif(sys.platform != "linux", reason="needs Linux")
+pytestmark = [pytest.mark.slow, pytest.mark.skipif(sys.platform != "linux", reason="needs Linux")]
 
 NETWORKED = replace(STORE, network="namespaces", faults=ALL_KINDS, count=3, outage=2)
 fields_of = attrgetter(
@@ -87,14 +87,12 @@ def needing_operator():
     return guarded_call, bootstrap
 
 
-@pytest.mark.pinned
 def test_a_function_runs_before_the_cluster_must_recover():
     guarded_call, bootstrap = needing_operator()
     report = replace(STORE, call=guarded_call, schedule=["crash of all nodes for 0 s", bootstrap]).check(1)
     assert "faults: crash 1\n" in report
 
 
-@pytest.mark.pinned
 def test_a_node_may_listen_only_after_a_function():
     def gated_command(node):
         gate = ["sh", "-c", 'until [ -e go ]; do sleep 0.05; done; exec "$@"', "sh"]
@@ -108,7 +106,6 @@ def test_a_node_may_listen_only_after_a_function():
     assert "faults: crash 1\n" in report
 
 
-@pytest.mark.pinned
 def test_a_function_can_send_a_request_to_a_restarted_node():
     def slow_command(node):
         return [*(["sh", "-c", 'sleep 0.3; exec "$@"', "sh"] if node.restarted else []), *command(node)]
@@ -139,6 +136,7 @@ def test_a_lack_of_progress_names_the_whole_burst(monkeypatch):
     assert '        "crash of all nodes for 0 s",\n        schedule[1],  # ' in report
 
 
+@pytest.mark.full(but=["pytest.fail"])
 @pytest.mark.parametrize(
     ("step", "message"),
     [
@@ -177,7 +175,6 @@ def test_a_printed_schedule_names_the_same_functions():
     assert "    compact,\n" in text
 
 
-@pytest.mark.pinned
 def test_no_write_hides_one_that_a_function_loses():
     values, lost_keys = {}, set()
     written = threading.Semaphore(0)

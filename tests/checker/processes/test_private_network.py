@@ -12,7 +12,7 @@ from comitia import SpecError
 
 from .support import STORE, require_namespaces
 
-pytestmark = pytest.mark.skipif(sys.platform != "linux", reason="needs Linux")
+pytestmark = [pytest.mark.slow, pytest.mark.skipif(sys.platform != "linux", reason="needs Linux")]
 
 OPTION = "--comitia-private-network"
 WITHOUT_ROOT = "unshare", "--map-user=1000", "--map-group=1000"
@@ -82,7 +82,6 @@ def run_pytest(*options, prefix=()):
     return subprocess.run(line, env=os.environ | variables, capture_output=True, text=True, check=False)
 
 
-@pytest.mark.pinned
 def test_any_thread_reaches_the_nodes_without_root():
     require_namespaces()
     Path("conftest.py").write_text(CONFTEST)
@@ -91,7 +90,6 @@ def test_any_thread_reaches_the_nodes_without_root():
     assert "3 passed" in ended.stdout, ended.stdout + ended.stderr
 
 
-@pytest.mark.pinned
 def test_the_workers_of_xdist_share_the_network_but_no_addresses():
     require_namespaces()
     Path("conftest.py").write_text(
@@ -110,7 +108,6 @@ def run_script(script):
     return subprocess.run(line, env=os.environ | variables, capture_output=True, text=True, check=False)
 
 
-@pytest.mark.pinned
 def test_a_script_runs_once_and_no_longer_reaches_a_server_of_the_machine():
     with socket.create_server(("127.0.0.1", 0)) as server:
         ended = run_script(SCRIPT.format(address=server.getsockname()))
@@ -118,7 +115,6 @@ def test_a_script_runs_once_and_no_longer_reaches_a_server_of_the_machine():
     assert ended.stdout.startswith("before: 0\nafter: ECONNREFUSED\nno error found")
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize(
     ("before", "message"),
     [
@@ -142,14 +138,12 @@ except comitia.SpecError as error:
     assert message in output and os.readlink("/proc/self/ns/net") in output
 
 
-@pytest.mark.pinned
 def test_the_threads_of_numpy_do_not_keep_a_script_outside():
     script = "from comitia import *; import numpy; enter_private_network(); a = numpy.ones((300, 300))"
     ended = run_script(f"{script}; print((a @ a)[0, 0])")
     assert (ended.stdout, ended.stderr) == ("300.0\n", "")
 
 
-@pytest.mark.pinned
 def test_outside_a_private_network_nothing_starts(monkeypatch):
     monkeypatch.setattr("comitia.checker.processes.private_network._entered", None)
     with pytest.raises(SpecError, match="needs a private network") as raised:
@@ -157,6 +151,7 @@ def test_outside_a_private_network_nothing_starts(monkeypatch):
     assert OPTION in raised.value.hint and "comitia.enter_private_network()" in raised.value.hint
 
 
+@pytest.mark.full(but=["thread"])
 @pytest.mark.parametrize(
     ("options", "conftest", "message"),
     [

@@ -29,10 +29,9 @@ from comitia.checker.processes.verdicts import RunResult
 
 from .support import STORE, call, command, failure_of, require_namespaces
 
-pytestmark = pytest.mark.skipif(sys.platform != "linux", reason="needs Linux")
+pytestmark = [pytest.mark.slow, pytest.mark.skipif(sys.platform != "linux", reason="needs Linux")]
 
 
-@pytest.mark.pinned
 def test_a_correct_store_passes_as_a_daemon_with_shared_addresses():
     daemon = partial(command, variant="daemon", field="address")
     accept = [*STORE.accept, "weaker n0", "weaker n1"]  # In so short a run, a fault may hit a node's only `cas`.
@@ -43,7 +42,6 @@ def test_a_correct_store_passes_as_a_daemon_with_shared_addresses():
     assert not Path("failed-runs").exists()
 
 
-@pytest.mark.pinned
 def test_a_lost_write_is_reported_and_its_files_are_kept():
     failure = failure_of(command=partial(command, variant="forgetful"), faults=["crash"], count=1)
     assert (failure.rule, failure.seed) == ("not linearizable", 1)
@@ -53,6 +51,7 @@ def test_a_lost_write_is_reported_and_its_files_are_kept():
     assert (folder / "report.txt").read_text() == f"{failure}\n"
 
 
+@pytest.mark.full
 def test_the_relay_knows_callers_that_close_at_once():
     def ask_first_node(node, *request):
         return call(node.cluster[0], *request)
@@ -61,12 +60,12 @@ def test_the_relay_knows_callers_that_close_at_once():
     assert "partition 8" in replace(STORE, command=heartbeats, call=ask_first_node, faults=["partition"]).check(1)
 
 
+@pytest.mark.full
 def test_a_store_that_needs_one_node_is_inconclusive():
     failure = failure_of(count=3, faults=["pause"])
     assert failure.rule == "inconclusive" and "a fault of a minority has stopped all writes" in str(failure)
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize(
     ("fault", "writers", "awaited", "warning"),
     [
@@ -120,7 +119,6 @@ def test_nodes_that_bypass_the_relay_fail(short_waits):
     assert 'network="namespaces"' in str(failure)
 
 
-@pytest.mark.pinned
 def test_the_search_for_a_bypass_sees_each_connection():
     """The kernel needs several answers for so many sockets."""
     hosts = ["127.0.0.1", "::ffff:127.0.0.1" if Path("/proc/net/tcp6").exists() else "127.0.0.1"] * 200
@@ -141,6 +139,7 @@ def test_one_connection_beside_the_relay_fails():
     assert 'network="namespaces"' in str(failure)
 
 
+@pytest.mark.full(but=["fault0"])
 @pytest.mark.parametrize("fault", [Fault("pause", ("n0",), 120), Fault("partition", ("n0",), 0, is_in_burst=True)])
 def test_short_connections_beside_the_relay_fail(fault, set_schedule):
     def polling(node):
@@ -156,6 +155,7 @@ def test_a_test_without_partitions_needs_no_relay(set_schedule):
     assert "pause 1" in replace(STORE, command=partial(command, field="listen"), faults=["pause"]).check(1)
 
 
+@pytest.mark.full(but=["pause-NodeProcess-pause-resume"])
 @pytest.mark.parametrize(
     ("kind", "owner", "begin", "end"),
     [
@@ -201,7 +201,6 @@ def test_a_pass_shows_the_exceptions_of_calls():
     assert re.search(r"\d at n1: KeyError: 'value' \(test_processes.py:\d+\)", report)
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize(("error", "rule"), [(AssertionError, "assertion failed"), (KeyError, "call failed")])
 def test_an_exception_that_no_fault_explains_fails_the_run(error, rule):
     def fail_once(node, function, key, value):
@@ -214,7 +213,6 @@ def test_an_exception_that_no_fault_explains_fails_the_run(error, rule):
     assert re.search(r"`call` has raised \w+: .?receipt.? \(test_processes.py:\d+\), in a write", str(failure))
 
 
-@pytest.mark.pinned
 def test_a_cas_must_not_fail_if_its_old_value_matches():
     def never_swap(node, function, *request):
         return function != "cas" and call(node, function, *request)
@@ -223,6 +221,7 @@ def test_a_cas_must_not_fail_if_its_old_value_matches():
     assert failure.rule == "not linearizable" and "So the old value has matched" in str(failure)
 
 
+@pytest.mark.full
 def test_a_lack_of_progress_shows_stalls_and_errors_of_nodes(short_waits, set_schedule):
     def noisy(node):
         return ["sh", "-c", 'echo KeyError: term; seq 100; exec "$@"', "sh", *command(node)]
@@ -282,6 +281,7 @@ def logging_command(node):
     return command(node)
 
 
+@pytest.mark.full
 def test_a_broken_rule_is_reported_with_its_time():
     failure = failure_of(command=logging_command, spec="raft", faults=[], count=1)
     assert "\nrun.ndjson:2:1: does not conform" in str(failure)
@@ -290,6 +290,7 @@ def test_a_broken_rule_is_reported_with_its_time():
     assert list(Path("failed-runs").glob("*/seed-1/run.html"))
 
 
+@pytest.mark.full(but=["changes0"])
 @pytest.mark.parametrize("changes", [{"spec": "raft"}, {"command": logging_command}])
 def test_a_log_and_a_specification_need_each_other(changes):
     assert failure_of(faults=[], count=1, **changes).rule == "checks too little"
@@ -330,6 +331,7 @@ def test_other_systems_are_refused(monkeypatch):
             STORE.check()
 
 
+@pytest.mark.full
 @pytest.mark.parametrize("network", ["relay", "namespaces"])
 @pytest.mark.parametrize("signal_name", ["SIGKILL", "SIGINT"])
 def test_a_paused_daemon_and_its_folder_end_with_the_test(signal_name, network, tmp_path):
@@ -400,7 +402,6 @@ def run_with_open_files(limit, statements):
     return subprocess.run([sys.executable, "-c", script], capture_output=True, text=True, check=False)
 
 
-@pytest.mark.pinned
 def test_the_relay_breaks_connections_before_it_runs_out_of_descriptors():
     flood = """
 import socket, sys
@@ -427,6 +428,7 @@ except comitia.RunFailed as failure:
     assert (ended.stdout, ended.stderr) == ("not linearizable\n", "")
 
 
+@pytest.mark.full
 def test_too_few_descriptors_are_refused_before_the_run():
     ended = run_with_open_files(
         200, "import comitia; comitia.Processes(lambda _: 'true', lambda *_: 0, count=7).check()"

@@ -11,7 +11,7 @@ from comitia.checker.processes.keys import Keys, Purpose
 
 from .support import STORE, call, failure_of
 
-pytestmark = pytest.mark.skipif(sys.platform != "linux", reason="needs Linux")
+pytestmark = [pytest.mark.slow, pytest.mark.skipif(sys.platform != "linux", reason="needs Linux")]
 
 SLOTS = 4
 SCHEDULE = ["crash of n0 for 0 s"] * 2
@@ -28,7 +28,6 @@ def dying_command(node):
     return ["sh", "-c", '"$@" & until [ -e full ]; do sleep 0.02; done; exit 7', "sh", *STORE.command(node)]
 
 
-@pytest.mark.pinned
 def test_a_store_that_dies_of_its_size_fails_unless_the_test_states_its_keys():
     changes = {"command": dying_command, "call": dying_call, "count": 1, "faults": ["crash"], "schedule": SCHEDULE}
     failure = failure_of(**changes)

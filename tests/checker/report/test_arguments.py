@@ -43,6 +43,7 @@ def calls(result: CheckResult) -> list[str]:
     return [f"{step.action}({', '.join(map(show, step.arguments.values()))})" for step in steps]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("engine", ["interpreted", "compiled"])
 def test_arguments_in_both_engines(engine: str, tmp_path: Path) -> None:
     result = checked(tmp_path, engine, invariants=('balance["a"] < 8',))
@@ -65,6 +66,7 @@ def test_naming_the_arguments_of_a_step_prints_nothing(tmp_path: Path, capfd: py
     assert capfd.readouterr().err.count("once") == 1, "the search ends at the first step, which violates"
 
 
+@pytest.mark.slow
 def test_the_report_has_the_arguments() -> None:
     """The JSON report gives the arguments of each action. TLC prints the same ones, as in `<Promise(a1,1) line
     112 …>`.

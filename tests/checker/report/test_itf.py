@@ -13,6 +13,8 @@ from comitia.checker.results.check_result import Counterexample, Step
 from comitia.model import values
 from comitia.model.values import Value, function, model_value, record, sequence
 
+pytestmark = pytest.mark.slow
+
 values.set_string_order(["a", "b", "c"])
 N1 = model_value("n1")
 
@@ -55,6 +57,7 @@ def test_types_and_values(states: tuple[Value, ...], type_text: str | None, enco
     assert written(*states) == (type_text, encoded)
 
 
+@pytest.mark.full
 def test_the_option_writes_only_the_trace(tmp_path: Path) -> None:
     file = tmp_path / "trace.itf.json"
     assert CliRunner().invoke(main, ["check", "raft/witness-leader", "--itf", str(file)]).exit_code == 12

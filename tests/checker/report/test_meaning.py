@@ -77,6 +77,7 @@ def test_a_sweep_warns_of_the_vacuity_of_all_rows():
     assert "never TRUE" not in some and "1 vacuity warning of only some rows" in some
 
 
+@pytest.mark.full
 def test_a_sweep_continues_after_the_time_limit():
     Path("Up.tla").write_text(
         "---- MODULE Up ----\nEXTENDS Naturals CONSTANT N VARIABLE x\nInit == x = 0 Next == x' = x + N\n===="
@@ -89,6 +90,13 @@ def test_a_sweep_continues_after_the_time_limit():
     assert subprocess.run([sys.executable, *line.split()], capture_output=True, check=False).returncode in (3, 13)
 
 
+@pytest.mark.full(
+    only=[
+        "check Gate.tla --simulate --count 2-codes1",
+        "check Gate.tla --constant 'Mode=\"loose\"'-codes2",
+        "sweep Gate.tla --constant 'Mode=\"loose\"','\"strict\"'-codes5",
+    ]
+)
 @pytest.mark.parametrize(
     ("line", "codes"),
     [
@@ -126,6 +134,7 @@ def test_a_false_assumption_names_its_conjunct():
     assert caught.value.span.text == "N > 0"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("option", ["--json", "--itf"])
 def test_a_replay_explains_the_impossible_step(option):
     run(f"check Gate.tla {LOOSE} {option} bug.json")
@@ -179,11 +188,13 @@ def test_every_exported_name_exists():
     assert [getattr(comitia, name).__name__ for name in comitia.__all__] == comitia.__all__
 
 
+@pytest.mark.slow
 def test_warnings_name_bundled_modules_briefly():
     result = comitia.check("paxos/small", constants={"MaxBallot": 0, "Value": set()}, deadlock=False)
     assert "(paxos/Paxos.tla:" in " ".join(result.warnings), result.report
 
 
+@pytest.mark.full
 def test_pytest_shows_the_report_of_a_failed_assertion():
     call = 'comitia.check("Gate.tla", invariants=["~Used"])'
     bodies = (f"assert {call}", f"result = {call}\n    assert result.passed", f"other = {call}\n    assert False")

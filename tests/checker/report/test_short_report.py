@@ -141,7 +141,7 @@ def test_a_deadlock_names_the_false_guards(report):
     assert "  2  Next  M.tla:5:1  <- deadlock" in lines
 
 
-@pytest.mark.pinned
+@pytest.mark.slow
 def test_the_failure_of_the_readme_fits_a_screen():
     lines = check("raft/lesson-forget-vote").stdout.splitlines()
     assert len(lines) <= 40 and max(map(len, lines[:-1])) <= 100

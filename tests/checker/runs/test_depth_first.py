@@ -14,6 +14,8 @@ from comitia.checker.runs.interpreted import InterpretedEngine
 
 from ..interpreted.support import problem_of
 
+pytestmark = pytest.mark.slow
+
 GUESS = r"""EXTENDS Naturals, Sequences, TLC
 CONSTANT Bits
 VARIABLE s
@@ -56,6 +58,7 @@ def test_a_complete_search_finds_the_same_in_both_orders(tmp_path, config):
     assert results[1].verdict == "pass"
 
 
+@pytest.mark.full(but=["", "VIEW Ends CONSTRAINT Short"])
 @pytest.mark.parametrize(
     "config",
     [

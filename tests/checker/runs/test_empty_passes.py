@@ -12,6 +12,8 @@ from comitia.checker.targets.expected_warnings import count_topics, topics_table
 
 from ...support import run, worded
 
+pytestmark = pytest.mark.slow
+
 ENGINES = ["interpreted", "compiled"]
 STEPS = "INIT Init NEXT Next CHECK_DEADLOCK FALSE "
 PLAIN = "\\* ACCEPT empty formulas\n" + STEPS
@@ -140,7 +142,6 @@ def test_an_omitted_action(more, config, is_omitted):
     assert slips().get("omitted") == (["Reset"] if is_omitted else None)
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize("engine", ENGINES)
 @pytest.mark.parametrize(
     ("step", "config", "kinds"),
@@ -236,6 +237,7 @@ def test_declaring_a_model_value():
     assert run("test", "--record").exit_code == run("test", "--strict").exit_code == 0
 
 
+@pytest.mark.full(only=["ACTION_CONSTRAINT SmallStep-compiled"])
 @pytest.mark.parametrize("engine", ENGINES)
 @pytest.mark.parametrize("config", ["CONSTRAINT Small", "ACTION_CONSTRAINT SmallStep"])
 def test_only_states_within_the_constraints_are_reachable(engine, config):

@@ -17,6 +17,8 @@ from comitia.model.structs import replace
 
 from ..interpreted.models import problem
 
+pytestmark = pytest.mark.slow
+
 MODULE = r"""---- MODULE Counter ----
 EXTENDS Integers, TLC
 VARIABLES x, y
@@ -71,6 +73,7 @@ def assert_has_all_violations(result, model, options=GOING_ON):
     assert result.verdict is (Verdict.INVARIANT if result.error is None else Verdict.ERROR)
 
 
+@pytest.mark.full(after=2)
 @pytest.mark.usefixtures("compiler")
 @pytest.mark.parametrize(
     ("config", "options", "ending"),

@@ -12,6 +12,8 @@ from comitia.checker.commands.cli import main
 
 from ..interpreted.models import write_model
 
+pytestmark = pytest.mark.slow
+
 MODULE = r"""---- MODULE Counter ----
 EXTENDS Integers, TLC
 CONSTANT P

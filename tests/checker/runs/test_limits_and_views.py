@@ -11,7 +11,7 @@ from comitia.checker.runs.run import Run
 
 from ..compiled.support import make_model
 
-pytestmark = [pytest.mark.pinned, pytest.mark.usefixtures("compiler")]
+pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("compiler")]
 
 INITIAL = (1, 2, 3)
 SUCCESSORS = {1: (1, 4), 2: (4, 5), 3: (2,), 4: (4, 6), 5: (3, 7), 6: (6,), 7: (8,), 8: (8, 9), 9: (9,)}

@@ -22,6 +22,8 @@ from comitia.model.modules.library import STANDARD_FOLDER
 
 from ...campaigns.disk_search import on_disk
 
+pytestmark = pytest.mark.slow
+
 MODULE = r"""---- MODULE M ----
 EXTENDS Integers, TLC
 CONSTANT N
@@ -76,6 +78,7 @@ def is_refused(arguments):
     return "is for another specification" in check(arguments)["stderr"]
 
 
+@pytest.mark.full(after=3)
 @pytest.mark.parametrize("text", [MODULE, ALGORITHM], ids=["tla", "pluscal"])
 @pytest.mark.parametrize("kind", ["interpreted", "compiled", "disk"])
 def test_comments_may_change(kind, text, request):
@@ -212,6 +215,7 @@ def test_a_complete_search_is_saved_before_its_hunts(kind, monkeypatch):
         assert resumed[key] == whole[key]
 
 
+@pytest.mark.full(but=["interpreted"])
 @pytest.mark.usefixtures("compiler")
 @pytest.mark.parametrize("engine", ["interpreted", "compiled"])
 def test_the_search_for_a_goal_resumes(engine):
@@ -243,6 +247,7 @@ def test_the_interpreter_saves_at_the_memory_limit(monkeypatch):
     assert check("M.tla --constant N=150 --resume saved")["distinct"] == 151**2
 
 
+@pytest.mark.full
 @pytest.mark.usefixtures("compiler")
 def test_a_search_that_cannot_move_to_disk_saves_before_the_memory_limit():
     command = [*COMMAND, "--constant=N=2499", "--fingerprint=exact", "--checkpoint=saved", "--json=-"]
@@ -261,6 +266,7 @@ def wait_until(condition):
     pytest.fail("the condition never held")
 
 
+@pytest.mark.full
 @pytest.mark.usefixtures("compiler")
 def test_the_search_pauses_while_the_main_process_is_suspended():
     options = ["--constant=N=99999", "--checkpoint=saved", "--checkpoint-minutes=0.005", "--memory=1G"]

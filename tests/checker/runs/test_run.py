@@ -26,6 +26,8 @@ from comitia.model.diagnostics import InputError, UnsupportedModelError
 
 from ..interpreted.support import problem_of
 
+pytestmark = pytest.mark.slow
+
 MODULE = r"""EXTENDS Integers, TLC
 CONSTANT P
 VARIABLES x, p

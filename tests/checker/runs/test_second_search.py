@@ -15,7 +15,7 @@ from comitia.model.warning_kinds import Notice, WarningKind
 
 from ..interpreted.models import check, problem
 
-pytestmark = pytest.mark.pinned
+pytestmark = pytest.mark.slow
 MODULE = r"""---- MODULE M ----
 EXTENDS Naturals, TLC
 VARIABLES x, h

@@ -9,7 +9,7 @@ from comitia.model import caching
 
 from ...support import run
 
-pytestmark = pytest.mark.pinned
+pytestmark = pytest.mark.slow
 
 SECRET = "token-7f3a7f3a"
 COUNTER = r"""---- MODULE Counter ----

@@ -9,7 +9,7 @@ from comitia.checker.runs import reductions
 
 from ...campaigns.disk_search import on_disk
 
-pytestmark = pytest.mark.pinned
+pytestmark = pytest.mark.slow
 
 TURN = r"""---- MODULE M ----
 EXTENDS FiniteSets, Naturals, Sequences, TLC

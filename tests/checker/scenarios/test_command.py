@@ -11,6 +11,8 @@ import pytest
 from ...support import run
 from ..conformance.support import COURIER, event, header
 
+pytestmark = pytest.mark.slow
+
 CONFIG = "INIT Init\nNEXT Next\nCONSTANTS Client = {ann, bob} Weight = {1} Room = 1\nCONSTRAINT Light\n"
 MAPPING = """
 [events]

@@ -9,6 +9,8 @@ import pytest
 
 from ...support import run
 
+pytestmark = pytest.mark.slow
+
 MODULE = r"""---- MODULE M ----
 EXTENDS Naturals
 VARIABLES x, sent

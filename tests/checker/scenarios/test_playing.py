@@ -9,6 +9,8 @@ import comitia
 import pytest
 from hypothesis import given, settings
 
+pytestmark = pytest.mark.slow
+
 LEASES = r"""---- MODULE Leases ----
 EXTENDS Naturals
 CONSTANT Client
@@ -83,6 +85,7 @@ def test_a_right_driver_plays_every_step(leases):
         assert scenario.play(LeaseDriver) == len(scenario.steps) > 0
 
 
+@pytest.mark.full
 def test_hypothesis_shrinks_a_failure_to_the_shortest_scenario(leases):
     @settings(deadline=None, derandomize=True, database=None)
     @given(leases.strategy(length=25))

@@ -16,6 +16,8 @@ from comitia.model.values.order import isolated
 
 from ...support import run
 
+pytestmark = pytest.mark.slow
+
 CLOCK = "VARIABLE n\nInit == n = 0\nNext == n' = (n + 1) % 3\nSmall == n < 3\nTiny == n < 2\n"
 CONFIG = "INIT Init NEXT Next INVARIANT Small\n"
 STOPS = CLOCK.replace("n' = (n + 1) % 3", "n < 2 /\\ n' = n + 1")
@@ -133,6 +135,7 @@ def test_only_models_are_found() -> None:
     assert found == {".design/x.cfg", "A.toolbox/A___One.launch", "A.toolbox/Orphan/MC.cfg"}
 
 
+@pytest.mark.full
 def test_only_passes_are_accepted_and_the_offers_accept_the_rest() -> None:
     more = "\nLate == n = 1\nGrows == [][n' > n]_n"
     write(
@@ -188,6 +191,7 @@ def test_a_script_with_an_unknown_module_is_cited() -> None:
     assert "# run.sh:1 runs the configuration too" in Path("models.toml").read_text()
 
 
+@pytest.mark.full
 def test_any_result_can_be_recorded_for_a_strict_run() -> None:
     write({"m/A.tla": CLOCK + "Never == FALSE", "m/S.tla": STOPS, "m/S.cfg": "INIT Init NEXT Next"})
     write({"m/A-post.cfg": CONFIG + "POSTCONDITION Never", "m/A.cfg": CONFIG + "CONSTANT Extra = 1"})

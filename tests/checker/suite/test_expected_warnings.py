@@ -18,6 +18,8 @@ from comitia.checker.targets.expected_warnings import (
 )
 from comitia.model.warning_kinds import Notice, WarningKind
 
+pytestmark = pytest.mark.slow
+
 MODEL = "multipaxos/with-refuse-old-accept"
 VACUOUS = r"""---- MODULE Vacuous ----
 (* --algorithm Sketch { { a: skip } } *)
@@ -45,6 +47,7 @@ def run(*arguments: str) -> Result:
     return CliRunner().invoke(main, ["check", MODEL, "--engine", "interpreted", *arguments], catch_exceptions=False)
 
 
+@pytest.mark.full
 def test_expected_warnings_are_only_in_the_json() -> None:
     result = run("--json", "-")
     report = json.loads(result.stdout)
@@ -133,7 +136,6 @@ CONSTRAINT Small are not checked",
 """The entry as 0.9.0 records it."""
 
 
-@pytest.mark.pinned
 def test_the_warnings_that_a_stored_suite_has_recorded_count_as_accepted(counter):
     counter.write_text(STORED)
     counter.with_suffix(".cfg").write_text("SPECIFICATION Spec CONSTRAINT Small PROPERTIES Moves Start")

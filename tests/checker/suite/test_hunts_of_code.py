@@ -6,6 +6,8 @@ import pytest
 
 from ...support import run
 
+pytestmark = pytest.mark.slow
+
 NODES = """
 import comitia
 

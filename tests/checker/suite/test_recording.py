@@ -10,6 +10,8 @@ import pytest
 from comitia.checker.suite.recording import with_results
 from comitia.model.source import Source
 
+pytestmark = pytest.mark.slow
+
 ENTRY: Any = SimpleNamespace(name="mine/m", KIND="model")
 HEAD = "# top\n[[model]]\nname   = 'm'  # aligned\nmodule = 'M.tla'\nconfig = 'M.cfg'\n"
 TAIL = """

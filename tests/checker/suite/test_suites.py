@@ -20,6 +20,8 @@ from comitia.checker.targets.code_models import code_models
 
 from ...support import run
 
+pytestmark = pytest.mark.slow
+
 COUNTER = r"""---- MODULE C ----
 EXTENDS Naturals, TLC
 CONSTANTS N, DroppedGuards
@@ -88,6 +90,7 @@ def test_entries_of_each_kind_pass() -> None:
     assert result.exit_code == run("prove", "inductive", "mine/p").exit_code == 0
 
 
+@pytest.mark.full(after=10)
 @pytest.mark.parametrize(
     ("text", "message"),
     [
@@ -158,7 +161,6 @@ def test_a_run_of_nothing_fails() -> None:
     assert "there is no file mine/C.cfg" in run_suite(MODEL).stderr
 
 
-@pytest.mark.pinned
 def test_a_passing_suite_writes_nothing_to_standard_error() -> None:
     result = run_suite(MODEL)
     assert (result.exit_code, result.stderr) == (0, "")
@@ -241,6 +243,7 @@ def test_the_catalog_is_a_folder_of_suites() -> None:
     assert sorted(case.entry.name for case in found.cases if case.suite and case.entry.KIND != "trace") == sorted(names)
 
 
+@pytest.mark.full(only=["pbft", "raft", "service", "zab"])
 @pytest.mark.parametrize("protocol", bundled_protocols())
 def test_a_copy_has_the_models_of_its_protocol_and_hides_them(protocol: str) -> None:
     assert run("new", protocol, "--from", protocol).exit_code == 0
@@ -257,7 +260,6 @@ def test_an_edited_checkout_is_pointed_out() -> None:
     assert "names the installed copy, which differs from specs/paxos" in run("list", "paxos").stderr
 
 
-@pytest.mark.pinned
 def test_a_new_project_passes_until_it_is_broken() -> None:
     assert run("new", "a/p").exit_code == 0
     assert run("test", "a", "--strict").stdout.endswith("\n5 passed\n")
@@ -278,6 +280,7 @@ def test_a_new_project_passes_until_it_is_broken() -> None:
     assert "will not overwrite election.py" in run("new", "a/p").stderr and not Path("a/p/Election.cfg").exists()
 
 
+@pytest.mark.full(but=["arguments1"])
 @pytest.mark.parametrize("arguments", [("pytest", "-p", "no:hypothesispytest"), ("comitia", "verify", "./code")])
 def test_the_code_of_a_new_project_passes(arguments: tuple[str, ...]) -> None:
     run("new", "p")
@@ -372,7 +375,6 @@ def test_an_output_replaces_a_file_without_a_copy(line: str) -> None:
     assert path.read_text() != HEADER and not list(Path().glob(".*.bak"))
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize("mistake", ["--no-such-option", "--workers=0", "-workers"])
 def test_a_usage_error_deletes_an_earlier_pass_and_nothing_else(mistake: str) -> None:
     reports = "--json", "r.json", "--junit=r.xml"
@@ -484,6 +486,7 @@ def test_a_proof_states_its_claim_and_its_bounds() -> None:
     assert "proved (Small is inductive; bound: the first state of each step satisfies NotTwo)" in result.stdout
 
 
+@pytest.mark.full
 def test_the_doubt_of_a_search_is_not_recorded() -> None:
     run("new", "p")
     edit("p/election.py", '"voted", c=sender', '"voted"')

@@ -11,6 +11,8 @@ from comitia.checker.suite.cases import Case
 from comitia.checker.suite.entry_checks import Finding
 from comitia.model.warning_kinds import Notice, WarningKind
 
+pytestmark = pytest.mark.slow
+
 DOUBT = Notice(WarningKind.UNTESTED, "a doubt", "Served")
 ADVICE = Notice(WarningKind.NEVER_ENABLED, "advice", "Send")
 OPTIONS = running.RunOptions("interpreted", 1, is_strict=False, records=False)

@@ -13,6 +13,8 @@ from comitia.checker.symbolic.solver import TextSolver
 from ...campaigns.symbolic.any_size import generated_outcome
 from ...campaigns.symbolic.outcomes import AGREES
 
+pytestmark = pytest.mark.slow
+
 ELECTION = r"""---- MODULE Election ----
 EXTENDS Integers, FiniteSets, Sequences, TLC
 CONSTANTS Node, Faulty, Slack, None
@@ -50,6 +52,14 @@ def run(module, *options):
     return CliRunner().invoke(main, ["prove", "inductive", str(module), "--invariant", "Inv", *options])
 
 
+@pytest.mark.full(
+    but=[
+        "ASSUME Cardinality(Faulty) = 0-Cardinality(n) >= Cardinality(Node) \\\\div 2 + 1-proved",
+        "ASSUME Cardinality(Faulty) = 0-2 * Cardinality(n) > Cardinality(Node) - Slack-proved",
+        "ASSUME Cardinality(Faulty) = 0-Cardinality(n) >= 1-undecided",
+        "ASSUME Cardinality(Node) = 4-2 * Cardinality(n) > Cardinality(Node)-vacuous",
+    ]
+)
 @pytest.mark.parametrize(
     ("assumption", "threshold", "verdict"),
     [
@@ -213,7 +223,6 @@ INVALID = [
 ]
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize("claim", VALID + INVALID)
 @pytest.mark.usefixtures("without_cross_check")
 def test_only_what_is_defined_and_true_for_all_sizes_is_proved(election, claim):
@@ -221,6 +230,7 @@ def test_only_what_is_defined_and_true_for_all_sizes_is_proved(election, claim):
     assert (result.verdict == "proved") == (claim in VALID), result.report
 
 
+@pytest.mark.full
 @pytest.mark.parametrize("seed", [38, 68, 119, 159])  # 159 uses GUARDED, 68 a constant operator, the others INEXACT
 def test_what_is_proved_of_a_generated_specification_holds_for_small_sizes(seed):
     result, details = generated_outcome(seed)

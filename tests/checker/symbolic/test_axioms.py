@@ -5,6 +5,8 @@ import pytest
 
 from ...campaigns.symbolic.laws import is_proved
 
+pytestmark = pytest.mark.slow
+
 MODULE = r"""---- MODULE Guarded ----
 EXTENDS Integers, FiniteSets
 CONSTANT Node
@@ -28,7 +30,6 @@ CASES = {
 """A guard, a formula that is true under it, and one that may be false otherwise."""
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize("is_true", [True, False])
 @pytest.mark.parametrize("case", CASES)
 def test_an_axiom_does_not_imply_the_guard_of_its_expression(tmp_path, case, is_true):

@@ -10,6 +10,8 @@ from comitia.checker.symbolic.finite import Encoder
 
 from ...support import worded
 
+pytestmark = pytest.mark.slow
+
 COUNTER = r"""VARIABLE x
 Init == x = 0
 Add(d) == x' = x + d
@@ -184,6 +186,7 @@ def test_cinit_covers_all_values_of_the_constants(write):
     assert CliRunner().invoke(main, ["check", str(module), "--cinit", "ConstInit"]).exit_code == 2
 
 
+@pytest.mark.full(after=2)
 @pytest.mark.parametrize(
     ("annotation", "reachable", "unreachable"),
     [

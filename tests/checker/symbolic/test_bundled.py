@@ -16,6 +16,8 @@ from comitia.checker.targets.catalog import CatalogModel, CatalogProof, catalog,
 from comitia.checker.targets.seeded_bugs import dropped_guards, seeded_bugs
 from comitia.impl.protocols import PROTOCOLS
 
+pytestmark = pytest.mark.slow
+
 EXPLICIT_STATES = 1_000
 LONG_SECONDS = 5
 """The proofs that need more time than this are started first."""
@@ -106,8 +108,9 @@ def case_of(proof: CatalogProof, *bugs: CatalogModel) -> object:
     return pytest.param(proof, *bugs, marks=[pytest.mark.long] * is_long)
 
 
-@pytest.mark.pinned("hotstuff/basic-agreement")
+@pytest.mark.full(but=["hotstuff/basic-agreement"])
 @pytest.mark.protocol
+@pytest.mark.entry("proof")
 @pytest.mark.parametrize("proof", [case_of(proof) for proof in proofs()], ids=name_of)
 def test_a_bundled_proof_succeeds(proof: CatalogProof) -> None:
     result = comitia.prove_inductive(proof.name)
@@ -116,11 +119,16 @@ def test_a_bundled_proof_succeeds(proof: CatalogProof) -> None:
     assert {one["lemma"] for one in result.details["obligations"] if one["goal"] == "implication"} == {*proof.implies}
 
 
-@pytest.mark.pinned(
-    "hotstuff/core-agreement-hotstuff/core-without-stay-in-view",
-    "paxos/agreement-any-size-paxos/without-count-votes-of-ballot",
+@pytest.mark.full(
+    but=[
+        "hotstuff/core-agreement-hotstuff/core-without-parent-certified",
+        "hotstuff/core-agreement-hotstuff/core-without-vote-once",
+        "hotstuff/core-agreement-hotstuff/core-without-stay-in-view",
+        "paxos/agreement-any-size-paxos/without-count-votes-of-ballot",
+    ]
 )
 @pytest.mark.protocol
+@pytest.mark.entry("proof")
 @pytest.mark.parametrize(
     ("proof", "bug"),
     [case_of(proof, bug) for proof in first_proofs() if proof.name not in NEEDED_GUARDS for bug in bugs_against(proof)],
@@ -137,7 +145,9 @@ def test_a_seeded_bug_breaks_the_proof(proof: CatalogProof, bug: CatalogModel, m
         assert proof.any_size and result.verdict in ("undecided", "refuted"), result.report
 
 
+@pytest.mark.full
 @pytest.mark.protocol
+@pytest.mark.entry("proof")
 @pytest.mark.usefixtures("without_cross_check")
 @pytest.mark.parametrize(
     ("proof", "bug"),
@@ -150,7 +160,6 @@ def test_a_seeded_bug_breaks_its_lemma(proof: CatalogProof, bug: CatalogModel) -
     assert lemma in {one["lemma"] for one in result.details["obligations"] if one["answer"] == "undecided"}
 
 
-@pytest.mark.pinned
 def test_the_proof_for_fixed_members_notices_a_step_that_its_history_lacks(tmp_path: Path) -> None:
     raft = specs_folder() / "raft"
     for suffix in (".tla", ".cfg"):
@@ -165,7 +174,9 @@ def test_the_proof_for_fixed_members_notices_a_step_that_its_history_lacks(tmp_p
     assert [one["action"] for one in result.details["obligations"] if one["answer"] != "proved"] == ["CrashCommitted"]
 
 
+@pytest.mark.full(but=["hotstuff/basic-agreement"])
 @pytest.mark.protocol
+@pytest.mark.entry("proof")
 @pytest.mark.parametrize("proof", [one for one in first_proofs() if one.name not in TESTED_ELSEWHERE], ids=name_of)
 def test_the_explicit_engine_finds_no_violation_of_the_lemmas(proof: CatalogProof) -> None:
     constants = FINITE_SETS.get(proof.name, {})

@@ -9,6 +9,8 @@ from comitia.checker.symbolic.cardinality import Sizes, Statement, decide
 from comitia.checker.symbolic.quorums import SECTIONS, Claim
 from comitia.checker.symbolic.results import Answer
 
+pytestmark = pytest.mark.slow
+
 CLAIMS = [claim for claims in SECTIONS.values() for claim in claims]
 MOST_REPLICAS = 5
 

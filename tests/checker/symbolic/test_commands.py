@@ -13,6 +13,8 @@ from comitia.checker.symbolic.cardinality import Decision, Statement
 from comitia.checker.symbolic.quorums import SECTIONS, Claim
 from comitia.checker.symbolic.results import Answer
 
+pytestmark = pytest.mark.slow
+
 
 def test_quorums() -> None:
     result = CliRunner().invoke(main, ["prove", "quorums"])

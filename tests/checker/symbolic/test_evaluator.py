@@ -9,10 +9,13 @@ from comitia.checker.targets.loading import load_problem
 from ...campaigns.symbolic.unknown_values import comparisons
 from ...differential.merged_states import differences
 
+pytestmark = pytest.mark.slow
+
 MODELS = {model.module: model.name for model in reversed(catalog()) if model.verdict == "pass"}
 """The first passing model of each module."""
 
 
+@pytest.mark.full(but=["0"])
 @pytest.mark.sampled(6)
 @pytest.mark.parametrize("seed", range(12))
 def test_random_expressions_over_unknown_values(seed, tmp_path):
@@ -21,6 +24,7 @@ def test_random_expressions_over_unknown_values(seed, tmp_path):
     assert Counter(outcome for outcome, _ in outcomes)["value"] > len(outcomes) / 2
 
 
+@pytest.mark.full(but=["service/time", "tendermint/live"])
 @pytest.mark.parametrize("name", sorted(MODELS.values()))
 def test_steps_of_the_bundled_models(name):
     assert differences(load_problem(find_target(name)), seed=1) == []

@@ -7,7 +7,10 @@ from comitia.checker.targets.catalog import find_target
 from ...campaigns.symbolic.generated import OUTCOMES
 from ...campaigns.symbolic.outcomes import AGREES
 
+pytestmark = pytest.mark.slow
 
+
+@pytest.mark.full(but=["bounded_outcome-1", "mistyped_outcome-0", "mistyped_outcome-1"])
 @pytest.mark.sampled(5)
 @pytest.mark.parametrize("seed", [0, 1, 3, 4, 5, 6, 7, 8, 9, 12])
 @pytest.mark.parametrize("outcome", OUTCOMES.values())
@@ -16,6 +19,7 @@ def test_a_generated_spec_gets_the_answer_of_the_interpreter(outcome, seed):
     assert result == AGREES, details
 
 
+@pytest.mark.full(but=["pbft/core-beyond-f"])
 @pytest.mark.parametrize(
     "name", ["paxos/without-count-promises-of-ballot", "pbft/core-beyond-f", "zab/without-ack-epoch-once"]
 )

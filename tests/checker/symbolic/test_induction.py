@@ -12,6 +12,8 @@ from comitia.model.values import show
 from ...support import worded
 from ..interpreted.support import problem_of
 
+pytestmark = pytest.mark.slow
+
 PROVED, REFUTED, ERROR, UNDECIDED = Answer.PROVED, Answer.REFUTED, Answer.ERROR, Answer.UNDECIDED
 
 
@@ -94,7 +96,6 @@ Reset(n) == IF n = 0 THEN x' = n ELSE Reset(n - 1)
 """
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize("case", CASES)
 def test_answer(prove, case):
     *spec, answer = CASES[case]
@@ -189,7 +190,6 @@ def test_a_refusal_has_a_place(prove, step, invariant, place):
     assert caught.value.span.brief().startswith(place)
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize("limit", [0, 1000], ids=["picked", "listed"])
 @pytest.mark.parametrize(
     "step",

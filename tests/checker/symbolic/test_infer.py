@@ -13,6 +13,8 @@ from click.testing import CliRunner
 from comitia.checker.commands.cli import main
 from comitia.checker.symbolic.inference import infer, search
 
+pytestmark = pytest.mark.slow
+
 ELECTION = r"""
 EXTENDS Naturals, FiniteSets
 CONSTANTS Node, Nobody, Needed
@@ -161,6 +163,7 @@ def test_the_time_limit_leaves_the_invariant_undecided(write):
     assert found.exit_code == 3 and "time limit" in found.report
 
 
+@pytest.mark.full
 def test_voting_is_proved_and_the_text_depends_only_on_the_seed(tmp_path):
     config = tmp_path / "Voting.cfg"
     constants = "CONSTANTS Value = {v1, v2} Acceptor = {a1, a2, a3} Ballot = {1, 2}"

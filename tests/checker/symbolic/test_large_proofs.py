@@ -17,7 +17,7 @@ from comitia.model.gc_pause import gc_paused
 
 from ...support import needs, worded
 
-pytestmark = pytest.mark.usefixtures("without_cross_check")
+pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("without_cross_check")]
 
 MODULE = r"""---- MODULE M ----
 EXTENDS Integers
@@ -94,7 +94,6 @@ def test_a_lemma_alone_does_not_prove_the_invariant(prove):
         prove(lemmas=["Z"])
 
 
-@pytest.mark.pinned
 def test_the_cache_answers_only_the_same_query(prove, tmp_path):
     first, again = (prove("ASSUME K >= 0").details for _ in range(2))
     assert first["cached"] < again["cached"] == again["queries"] and again["verdict"] == "proved"
@@ -130,6 +129,7 @@ def stall_in_solver(monkeypatch, first=lambda: None):
     monkeypatch.setattr(forks, "GRACE_SECONDS", 3600)
 
 
+@pytest.mark.full
 def test_a_time_limit_ends_a_large_query(prove, monkeypatch):
     stall_in_solver(monkeypatch)
     monkeypatch.setattr(search, "LATE_SECONDS", 0.01)
@@ -167,6 +167,7 @@ def test_each_method_gives_the_same_answers_in_workers(prove, monkeypatch, by_z3
     assert open_in(prove(k=-1, workers=2, recheck=True)) == {("Y", "Add"), ("Sum", "Add")}
 
 
+@pytest.mark.full(but=["True"])
 @pytest.mark.parametrize("any_size", [False, True])
 @needs("cvc5")
 def test_a_recheck_needs_the_second_solver_to_agree(prove, monkeypatch, any_size):

@@ -10,7 +10,7 @@ from comitia.model.gc_pause import gc_paused
 from ...support import needs
 from ..interpreted.models import write_model
 
-pytestmark = needs("z3")
+pytestmark = [pytest.mark.slow, needs("z3")]
 
 MODULE = r"""---- MODULE Lock ----
 EXTENDS Integers

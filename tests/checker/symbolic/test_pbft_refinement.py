@@ -6,6 +6,8 @@ import comitia
 import pytest
 from comitia.checker.targets.catalog import specs_folder
 
+pytestmark = pytest.mark.slow
+
 PBFT = specs_folder() / "pbft"
 REFINED = "Core!CoreSpec"
 EDITS = {
@@ -50,6 +52,7 @@ def test_an_edit_has_one_place(name):
     assert (PBFT / "PBFT.tla").read_text(encoding="utf-8").count(EDITS[name][0]) == 1
 
 
+@pytest.mark.full
 @pytest.mark.protocol("pbft")
 @pytest.mark.long
 @pytest.mark.parametrize("name", EDITS)

@@ -8,6 +8,8 @@ import pytest
 from click.testing import CliRunner
 from comitia.checker.commands.cli import main
 
+pytestmark = pytest.mark.slow
+
 SPEC = r"""---- MODULE Steps ----
 EXTENDS Integers, Sequences, Apalache
 CONSTANT Step

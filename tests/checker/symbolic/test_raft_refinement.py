@@ -6,6 +6,8 @@ import comitia
 import pytest
 from comitia.checker.targets.catalog import specs_folder
 
+pytestmark = pytest.mark.slow
+
 RAFT = specs_folder() / "raft"
 REFINED = "O!OpenSpec"
 EDITS = {
@@ -56,6 +58,7 @@ def test_an_edit_has_one_place(name):
     assert (RAFT / "RaftExtended.tla").read_text(encoding="utf-8").count(EDITS[name][0]) == 1
 
 
+@pytest.mark.full
 @pytest.mark.protocol("raft")
 @pytest.mark.long
 @pytest.mark.usefixtures("without_cross_check")

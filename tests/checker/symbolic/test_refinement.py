@@ -11,6 +11,8 @@ from comitia.model.diagnostics import SpecError
 from ...campaigns.symbolic.outcomes import AGREES
 from ...campaigns.symbolic.refinements import refinement_outcome
 
+pytestmark = pytest.mark.slow
+
 LOCK = r"""---- MODULE Lock ----
 EXTENDS Naturals
 CONSTANT Node
@@ -96,7 +98,6 @@ def open_goals(proof):
     return {(one["goal"], one["action"]) for one in found if one["answer"] != "proved" and one["lemma"] != "A!One"}
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize(
     ("changes", "expected"),
     [
@@ -167,6 +168,7 @@ def test_a_claim_that_the_steps_cannot_show_is_refused(clients, changes, refined
         comitia.prove_inductive(clients(**changes), "Inv", refines=refined, any_size=True)
 
 
+@pytest.mark.full(only=["0"])
 @pytest.mark.sampled(10)
 @pytest.mark.parametrize("seed", range(30))
 def test_a_generated_pair_is_proved_only_if_it_is_a_refinement(seed):

@@ -6,7 +6,7 @@ from comitia.checker.symbolic.anysize import schedule
 
 from ...support import worded
 
-pytestmark = pytest.mark.usefixtures("without_cross_check")
+pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("without_cross_check")]
 
 
 def prove(folder, body, config="INIT Init NEXT Next", **options):
@@ -196,7 +196,6 @@ PLACES = {
 }
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize("unit", ["", "HIDE DEF Late", "HIDE DEF Count"], ids=["open", "call", "argument"])
 @pytest.mark.parametrize("place", PLACES)
 @pytest.mark.parametrize("lazy", LAZY)
@@ -248,6 +247,7 @@ HISTORY = {
 }
 
 
+@pytest.mark.full(only=["change2-restricted2", "change3-restricted3", "change10-restricted10"])
 @pytest.mark.parametrize(
     ("change", "restricted"),
     [

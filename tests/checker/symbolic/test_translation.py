@@ -14,6 +14,8 @@ from ...campaigns.symbolic.laws import is_proved, outcome
 from ...campaigns.symbolic.outcomes import AGREES
 from ...campaigns.symbolic.unchecked_proof import unchecked_proof
 
+pytestmark = pytest.mark.slow
+
 MODULE = r"""---- MODULE Claim ----
 EXTENDS Integers, SequencesExt
 CONSTANTS Node, N
@@ -130,7 +132,6 @@ def written(folder, claim, is_sampled):
     return folder / "Claim.tla"
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize("claim", SIZES + LIBRARY + RECURSION)
 def test_only_the_true_version_is_proved(tmp_path, claim):
     for group, is_true in ((r"\1", True), (r"\2", False)):
@@ -153,6 +154,7 @@ FALSE_CLAIMS = {
 }
 
 
+@pytest.mark.full(only=["an argument is outside the domain"])
 @pytest.mark.parametrize("case", FALSE_CLAIMS)
 def test_a_recursion_proves_no_false_claim(tmp_path, case):
     module = written(tmp_path, FALSE_CLAIMS[case], True)
@@ -255,6 +257,7 @@ Inv == TypeOK /\ Earned /\ Cardinality(leaders) <= 1
 ===="""
 
 
+@pytest.mark.full(but=[">-True"])
 @pytest.mark.parametrize(("relation", "is_true"), [(">", True), (">=", False)])
 def test_byzantine_quorums_of_numbered_nodes_intersect(tmp_path, relation, is_true):
     module, config = tmp_path / "Numbered.tla", "CONSTANTS N = 3 Faulty = {1} INIT Init NEXT Next INVARIANT Inv"
@@ -264,6 +267,7 @@ def test_byzantine_quorums_of_numbered_nodes_intersect(tmp_path, relation, is_tr
     assert is_proved(module, RESOURCES[is_true]) == is_true
 
 
+@pytest.mark.full(but=["0", "2"])
 @pytest.mark.sampled(5)
 @pytest.mark.parametrize("seed", range(20))
 def test_the_axioms_allow_the_values_of_the_interpreter(seed):

@@ -8,6 +8,8 @@ from comitia.checker.symbolic.solver import SolverOptions
 
 from ...support import worded
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.fixture
 def prove(tmp_path):
@@ -42,7 +44,6 @@ GROWING = [
 ]
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize(("init", "step", "types", "size", "bound"), GROWING)
 def test_a_default_bound_must_be_preserved(prove, monkeypatch, init, step, types, size, bound):
     monkeypatch.setattr(strategy, "prove_without_bounds", lambda *_: None)
@@ -178,6 +179,7 @@ def test_the_cross_check_names_its_instances(prove):
     ]
 
 
+@pytest.mark.full
 def test_a_hard_induction_is_confirmed_in_a_smaller_instance(prove):
     step = r"\E i, j \in Node, k \in 1..20 : i # j /\ x[i] >= k /\ x[j] + k <= 100 /\ "
     step += r"x' = [x EXCEPT ![i] = @ - k, ![j] = @ + k] /\ UNCHANGED total"

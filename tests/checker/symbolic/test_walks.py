@@ -5,6 +5,8 @@ import pytest
 from click.testing import CliRunner
 from comitia.checker.commands.cli import main
 
+pytestmark = pytest.mark.slow
+
 FILES = {
     # The finite prover cannot list Nat, and unguided walks are too short to get to 70.
     "Climb.tla": r"""---- MODULE Climb ----

@@ -10,6 +10,8 @@ from ...campaigns.disk_search import on_disk
 from ...support import worded
 from ..interpreted.models import write_model
 
+pytestmark = pytest.mark.slow
+
 MODULE = r"""---- MODULE Upgrade ----
 EXTENDS Naturals, FiniteSets, TLC
 CONSTANTS Node, Stages
@@ -70,7 +72,6 @@ def check_votes(folder, definition, condition, nodes="a, b, c, d, e"):
     return comitia.check(write_model(folder, SMALL_CONFIG % nodes, module), engine="interpreted")
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize("elements", [10, 10_000])
 @pytest.mark.parametrize("ranking", ["Rank", "Numbering(Node)", r"[m \in Node |-> Rank[m]]"])
 def test_a_large_constant_that_orders_the_values_drops_their_set(tmp_path, monkeypatch, ranking, elements):
@@ -80,7 +81,6 @@ def test_a_large_constant_that_orders_the_values_drops_their_set(tmp_path, monke
     assert ("may single out" if elements == 10 else "singles out") in worded(result.warnings)[0]
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize(
     "condition", [r'[m \in Node |-> ToString(<<m>>)][n] # "<<n3>>"', r"[i \in Nat |-> Nth(Node, i % N)][stage + 2] # n"]
 )
@@ -106,7 +106,6 @@ def test_a_harmless_choice_keeps_the_symmetry(tmp_path, monkeypatch, condition, 
     assert not [warning for warning in worded(result.warnings) if "SYMMETRY" in warning]
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize(
     ("definition", "invariant"),
     [
@@ -122,7 +121,6 @@ def test_a_large_constant_that_is_used_lazily_keeps_the_symmetry(tmp_path, monke
     assert not result.warnings
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize(
     ("definition", "invariant"),
     [
@@ -138,7 +136,6 @@ def test_a_large_constant_that_is_computed_drops_its_set(tmp_path, monkeypatch, 
     assert "may single out" in worded(result.warnings)[0]
 
 
-@pytest.mark.pinned
 def test_an_asymmetry_one_step_off_the_path_is_found(tmp_path):
     module = r"""---- MODULE Side ----
 EXTENDS Naturals, TLC
@@ -158,7 +155,6 @@ All == Permutations(Node)
     assert result.warnings[0].startswith("SYMMETRY All hides")
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize("condition", [NAMED, NTH, r"n # Nth(Node, stage - 8) \/ Assert(FALSE, n)"])
 def test_a_deep_violation_is_found(tmp_path, condition):
     result = check(tmp_path, condition)
@@ -166,14 +162,12 @@ def test_a_deep_violation_is_found(tmp_path, condition):
     assert len(result.trace) == 62
 
 
-@pytest.mark.pinned
 def test_a_violation_beside_the_path_has_its_actions(tmp_path):
     result = check(tmp_path, f"ready # {{}} \\/ {NTH}", "TRUE")
     assert "hides this counterexample" in worded(result.warnings)[-1]
     assert [step.action for step in result.trace[1:7]] == [*["Ready"] * 5, "Advance"]
 
 
-@pytest.mark.pinned
 def test_a_violation_behind_a_deep_asymmetry_is_found(tmp_path):
     result = check(tmp_path, "FALSE", LAST_IS_READY)
     assert (result.violated, len(result.trace)) == ("Stays", 63)
@@ -186,6 +180,7 @@ def test_an_error_in_a_permuted_state_is_left_to_the_unreduced_search(tmp_path):
     assert worded(result.warnings)[0].startswith("SYMMETRY All hides")
 
 
+@pytest.mark.full(but=["FALSE-ready = {Nth(Node, stage - 6)}-True"])
 @pytest.mark.parametrize(
     ("condition", "guard", "is_on_disk"),
     [(NAMED, "ready = {}", False), ("FALSE", LAST_IS_READY, False), ("FALSE", LAST_IS_READY, True)],

@@ -6,6 +6,8 @@ from comitia.checker.runs import reductions
 
 from ..interpreted.models import write_model
 
+pytestmark = pytest.mark.slow
+
 MODULE = r"""---- MODULE Queues ----
 EXTENDS Naturals, Sequences, FiniteSets, TLC
 CONSTANT Node
@@ -53,7 +55,6 @@ def check(folder, parts, config="", symmetry="auto"):
     return comitia.check(write_model(folder, config, module), engine="interpreted", symmetry=symmetry)
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize(
     ("place", "formula"),
     [
@@ -95,7 +96,6 @@ def test_a_declared_set_is_only_assumed(tmp_path, monkeypatch):
     assert "may fail if a quantifier tries" in " ".join(report.split())
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize(
     ("formula", "is_doubted"),
     [
@@ -133,7 +133,6 @@ def changing(before, after, claim):
     return {"BEFORE": before, "AFTER": after, "FILLABLE": "TRUE", "INVARIANT": rf"\E n \in Node : {claim}"}
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize(
     ("before", "after", "claim"),
     [

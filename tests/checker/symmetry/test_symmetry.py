@@ -19,6 +19,8 @@ from ...campaigns.symmetry import WRONG, run_case
 from ...support import run, worded
 from ..interpreted.models import problem, write_model
 
+pytestmark = pytest.mark.slow
+
 MODULE = r"""---- MODULE Counter ----
 EXTENDS Naturals, TLC, FiniteSetsExt, SequencesExt
 CONSTANTS a, b, c, Node, Data
@@ -194,7 +196,6 @@ def test_a_suite_compares_its_counts_although_a_symmetry_is_dropped(tmp_path, he
     assert result.exit_code == exit_code, result.output
 
 
-@pytest.mark.pinned
 def test_a_named_value_drops_its_set_although_the_sample_shows_nothing(tmp_path):
     module = r"""---- MODULE Late ----
 EXTENDS Naturals, TLC

@@ -8,7 +8,7 @@ from comitia.model.diagnostics import ConfigError
 
 from ...support import run
 
-pytestmark = pytest.mark.pinned
+pytestmark = pytest.mark.slow
 
 MODULE = r"""---- MODULE M ----
 EXTENDS Naturals, Randomization, TLC

@@ -9,6 +9,8 @@ from click.testing import CliRunner
 from comitia.checker.commands.cli import main
 from comitia.checker.commands.compat.main import main as tlc
 
+pytestmark = pytest.mark.slow
+
 FILES = {
     "Ledger.tla": "---- MODULE Ledger ----\nBalanced(n) == TRUE\n====\n",
     "Books.tla": r"""---- MODULE Books ----
@@ -49,6 +51,7 @@ def run(line, **environment):
     return CliRunner().invoke(main, line.split(), env=environment)
 
 
+@pytest.mark.full(only=["mutate --workers 1-1 killed"])
 @pytest.mark.parametrize(
     ("command", "shown"),
     [
@@ -134,6 +137,7 @@ def test_an_export_does_not_silently_lose_a_java_class():
     assert "cannot run Java" in run("export Books.tla --out out").output
 
 
+@pytest.mark.full(only=["mutate --workers 1 --count 1"])
 @pytest.mark.parametrize("line", ["check", "sweep", "mutate --workers 1 --count 1"])
 def test_the_deadlock_option_overrides_the_configuration(line):
     write("Books.tla", FILES["Books.tla"].replace("x' = (x + 1) % 4", r"x < 2 /\ x' = x + 1"))

@@ -13,6 +13,8 @@ from comitia.checker.verify.alone import shrinking
 from . import paper_pbft_edits, paper_raft_edits
 from .extended_cores import PBFT_BUGS, PBFT_EXTENSIONS, RAFT_BUGS, RAFT_EXTENSIONS, write_extended
 
+pytestmark = pytest.mark.slow
+
 EXTENSIONS = RAFT_EXTENSIONS | PBFT_EXTENSIONS
 RAFT_EDITS = paper_raft_edits.BUGS | paper_raft_edits.FURTHER_BUGS
 PBFT_EDITS = paper_pbft_edits.BUGS | paper_pbft_edits.SUBTLER_BUGS
@@ -60,6 +62,7 @@ def load(write):
     return loaded
 
 
+@pytest.mark.full
 @pytest.mark.parametrize("extension", EXTENSIONS)
 def test_an_extension_passes_all_stages(extension, write):
     result = comitia.verify(protocol_of(extension), core=write(extension))
@@ -67,7 +70,6 @@ def test_an_extension_passes_all_stages(extension, write):
     assert "General judges it" in result.report
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize("extension", ["pre-vote", "prepared-proof"])
 def test_an_extension_passes_a_sample_of_the_stages(extension, write, shrink):
     shrink(alone_runs=10, random_seeds=2, hunt_steps=300)
@@ -75,21 +77,28 @@ def test_an_extension_passes_a_sample_of_the_stages(extension, write, shrink):
     assert result and "General judges it" in result.report, result.report
 
 
-@pytest.mark.pinned("pre-vote")
+@pytest.mark.full(but=["pre-vote"])
 @pytest.mark.parametrize("extension", EXTENSIONS)
 def test_a_bug_in_an_extension_is_found(extension, write):
     result = comitia.verify(protocol_of(extension), core=write(extension, (RAFT_BUGS | PBFT_BUGS)[extension]))
     assert result.stages[-1]["outcome"] == "finding" and result.verdict != "assert"
 
 
-@pytest.mark.pinned("old-acknowledgements-count", "follower-commits-unchecked-entries")
+@pytest.mark.full(
+    but=[
+        "follower-commits-unchecked-entries",
+        "old-acknowledgements-count",
+        "a-refused-candidate-delays-the-election",
+        "a-response-never-raises-the-term",
+    ]
+)
 @pytest.mark.parametrize("bug", RAFT_EDITS)
 def test_pre_vote_hides_no_bug_in_the_rest_of_raft(bug, write):
     result = comitia.verify("raft", core=write("pre-vote", *RAFT_EDITS[bug]))
     assert result.stages[-1]["outcome"] == "finding" and result.verdict != "assert"
 
 
-@pytest.mark.pinned("small_commit_quorum")
+@pytest.mark.full(but=["small_prepare_quorum", "small_commit_quorum"])
 @pytest.mark.parametrize("bug", PBFT_EDITS)
 def test_a_new_message_hides_no_bug_in_the_rest_of_pbft(bug, write):
     edit = PBFT_EDITS[bug]
@@ -97,6 +106,7 @@ def test_a_new_message_hides_no_bug_in_the_rest_of_pbft(bug, write):
     assert result.stages[-1]["outcome"] == "finding" and result.verdict != "assert"
 
 
+@pytest.mark.full(only=["mix"])
 @pytest.mark.parametrize(
     "sizes", [{"model_states": 9000}, {"seeds_per_mix": 1}, {"hunt_steps": 3000}], ids=["model", "mix", "hunt"]
 )
@@ -110,13 +120,13 @@ def test_the_general_rules_judge_each_stage(sizes, write, shrink):
     assert "it breaks WinByQuorum" in result.report.splitlines()[0]
 
 
+@pytest.mark.full
 def test_a_follower_may_ignore_candidates_while_it_has_a_leader(write, shrink):
     shrink(alone_runs=30, random_seeds=2, hunt_steps=500)
     result = comitia.verify("raft", core=write("pre-vote", STICKY))
     assert result, result.report
 
 
-@pytest.mark.pinned
 def test_a_replica_may_keep_its_commit_until_it_has_collected_the_others(write, shrink):
     shrink(alone_runs=25)
     edit = (
@@ -143,7 +153,6 @@ def test_a_pre_vote_that_never_ends_is_a_stall(write, shrink):
     assert comitia.verify("raft", core=write("pre-vote", bug)).verdict == "deadlock"
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize("extension", STALLS)
 def test_a_majority_that_cannot_recover_is_a_stall(extension, write, shrink, tmp_path):
     shrink(recovery_seeds=200)
@@ -155,21 +164,18 @@ def test_a_majority_that_cannot_recover_is_a_stall(extension, write, shrink, tmp
     assert comitia.verify("raft", core=write(extension), replay=tmp_path / "stall.json")
 
 
-@pytest.mark.pinned
 def test_a_replica_that_trusts_the_signatures_in_an_added_message_is_found(write, shrink):
     shrink(seeds_per_mix=1)
     result = comitia.verify("pbft", core=write("commit-proof", PBFT_BUGS["commit-proof"]))
     assert result.violated == "VerifyAddedMessages", result.report
 
 
-@pytest.mark.pinned
 def test_a_message_that_no_run_sends_is_a_doubt(write, shrink):
     shrink(alone_runs=3, random_seeds=1)
     result = comitia.verify("raft", core=write("hand-over", ("served >= 3", "served >= 3000")))
     assert not result and list(result.doubts) == ["untested TakeOver"]
 
 
-@pytest.mark.pinned
 def test_a_request_with_further_fields_is_a_doubt(write, shrink):
     shrink(alone_runs=10, random_seeds=1)
     edits = [
@@ -184,6 +190,7 @@ def test_a_request_with_further_fields_is_a_doubt(write, shrink):
     assert not result and list(result.doubts) == ["left_out VoteRequest"], result.report
 
 
+@pytest.mark.full
 def test_a_message_whose_class_the_code_does_not_name_is_noticed_when_it_is_sent(write, shrink):
     shrink(alone_runs=5)
     source = RAFT_EXTENSIONS["backtracking"]
@@ -201,6 +208,7 @@ def test_a_message_that_the_core_itself_refuses_is_named(write):
     assert comitia.verify("raft/alone", core=write("backtracking", edit)).violated == "AcceptOwnMessages"
 
 
+@pytest.mark.full(but=["pre-vote"])
 @pytest.mark.parametrize("extension", ["pre-vote", "hand-over"])
 def test_a_saved_finding_replays(extension, write, tmp_path):
     core = write(extension, RAFT_BUGS[extension])
@@ -213,6 +221,7 @@ def test_a_saved_finding_replays(extension, write, tmp_path):
 # Cluster --------------------------------------------------------------------------------------------------------------
 
 
+@pytest.mark.full(but=["prepared-proof"])
 @pytest.mark.parametrize("extension", EXTENSIONS)
 def test_a_cluster_of_an_extension_serves_and_conforms(extension, load, tmp_path):
     protocol = protocol_of(extension)
@@ -232,7 +241,6 @@ def test_a_cluster_of_an_extension_serves_and_conforms(extension, load, tmp_path
     assert comitia.validate(tmp_path / "run.ndjson", protocol)
 
 
-@pytest.mark.pinned
 def test_a_cluster_refuses_pre_votes_that_count_as_votes(load):
     cluster = Cluster("raft", "abcde", core=load("pre-vote", RAFT_BUGS["pre-vote"]).Extended)
     cluster.run(until=lambda: any(packet.kind == "VoteRequest" for packet in cluster.in_flight))
@@ -273,7 +281,6 @@ def test_a_replica_that_trusts_an_added_message_is_refused_in_a_cluster(load):
     assert "CommitAfterPrepared" in str(cluster.validate())
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize("is_forged", [False, True])
 def test_a_cluster_counts_only_the_genuine_commits_within_an_added_message(is_forged, load):
     module = load("commit-proof", PBFT_BUGS["commit-proof"])

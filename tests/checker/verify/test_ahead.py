@@ -21,7 +21,7 @@ from comitia.model.warning_kinds import Notice, WarningKind
 
 from ...support import worded
 
-pytestmark = pytest.mark.pinned
+pytestmark = pytest.mark.slow
 
 
 @pytest.fixture

@@ -16,6 +16,8 @@ from comitia.impl.zab import ZabCore
 
 from ...protocols.safe.change import safe_changes
 
+pytestmark = pytest.mark.slow
+
 
 class FixedRounds(TendermintCore):
     def __init__(self, replica_id, config, *arguments, **options):
@@ -69,7 +71,7 @@ def badly_timed(protocol):
     return {name: mix for name, mix in SIMULATORS[protocol].scenarios.items() if mix.has_bad_timing}
 
 
-@pytest.mark.pinned("NeverDoubles", "WaitsAfterRefusedVote")
+@pytest.mark.full(but=["NeverDoubles", "WaitsAfterRefusedVote"])
 @pytest.mark.parametrize("core", STALLS)
 def test_a_timer_that_needs_good_timing_exceeds_a_budget(core):
     protocol, mix = STALLS[core]
@@ -77,6 +79,7 @@ def test_a_timer_that_needs_good_timing_exceeds_a_budget(core):
     assert {finding.oracle for finding in run.findings} == {"timing"}
 
 
+@pytest.mark.full
 def test_verify_reports_the_stall_as_a_doubt(shrink, monkeypatch):
     shrink(seeds_per_mix=1)
     monkeypatch.setitem(
@@ -87,7 +90,6 @@ def test_verify_reports_the_stall_as_a_doubt(shrink, monkeypatch):
     assert "`timing`, in `long-delays` with seed 0" in result.report
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize("protocol", SIMULATORS)
 def test_a_bundled_core_copes(protocol):
     assert badly_timed(protocol)
@@ -95,7 +97,6 @@ def test_a_bundled_core_copes(protocol):
         assert not SIMULATORS[protocol].run(0, mix).findings
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize("name", CHANGES)
 def test_a_safe_change_copes(name, tmp_path):
     protocol, change = CHANGES[name]

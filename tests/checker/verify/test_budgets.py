@@ -5,6 +5,8 @@ from comitia.checker.targets.protocol_folders import ProtocolFolder, specs_folde
 from comitia.checker.verify.simulations import Simulations
 from comitia.impl.simulator.violations import over_budget
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.mark.parametrize("budget", ["tolerance", "overload", "timing", "liveness", "progress", "messages"])
 def test_a_budget_is_a_doubt_unless_it_only_measures_cost(budget, monkeypatch):

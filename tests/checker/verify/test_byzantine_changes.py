@@ -26,7 +26,7 @@ from ...impl.tendermint.support import QUICK, propose, vote
 from ...protocols.safe.pbft import BatchTimer, IgnoresLiars
 from ...protocols.safe.tendermint import GossipsVotes, SkipsNeedlessTimeout
 
-pytestmark = pytest.mark.pinned
+pytestmark = pytest.mark.slow
 
 
 # Tracers -------------------------------------------------------------------------------------------------------------
@@ -173,7 +173,6 @@ class NeverCommits(TendermintCore):
         return False
 
 
-@pytest.mark.pinned
 def test_a_quorum_rule_that_nothing_satisfies_is_a_stall():
     with pytest.raises(OracleViolation, match="progress"):
         SIMULATORS["tendermint"].run(2, make_core=NeverCommits, judge="without budgets")

@@ -19,6 +19,8 @@ from comitia.impl.replication import Receipt
 from comitia.impl.tendermint import TendermintCore
 from comitia.impl.zab.messages import Transaction
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.fixture(autouse=True)
 def without_shortening(monkeypatch):
@@ -63,7 +65,6 @@ class RefusesItsDisk(RaftCore):
         return super()._restore_log(durable, membership)
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize(
     ("core", "problem"),
     [
@@ -88,7 +89,6 @@ class DecidesByCommits(PbftCore):
         return not slot.is_committed and len(commits) >= self._commits_needed()
 
 
-@pytest.mark.pinned
 def test_a_pbft_core_must_regain_the_checkpoint_that_it_has_voted_for():
     failure = draw_run(PbftHarness, DecidesByCommits, 122).failure
     assert failure.rule == "RecoverAfterRestart" and "has voted for checkpoint" in failure.detail
@@ -104,13 +104,11 @@ class RecoversSlowly(PbftCore):
         return self._refuse(Refusal.RECOVERING) if self._owes_checkpoint else super().step(message)
 
 
-@pytest.mark.pinned
 def test_a_pbft_core_may_take_some_ticks_to_recover():
     run = draw_run(PbftHarness, RecoversSlowly, 0)
     assert run.failure is None and run.harness.exercised["RecoverAfterRestart"]
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize(
     ("protocol", "core", "problem"),
     [
@@ -137,7 +135,6 @@ class KeepsAck(zab.ZabCore):
         self._owes_ack = owes
 
 
-@pytest.mark.pinned
 def test_a_vote_that_only_a_batch_causes_is_found_shortened_and_replayed(tmp_path, monkeypatch):
     monkeypatch.setattr(hunt, "SHORTENING_STEPS", 500)
     found = hunt_in("zab", KeepsAck, 10_000)
@@ -158,7 +155,6 @@ def with_limit(base, most):
     return Limited
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize(
     ("protocol", "base"),
     [
@@ -198,7 +194,6 @@ class AcknowledgesEpochWithAck(zab.ZabCore):
             super()._receive(message)
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize(
     ("protocol", "core"), [("multipaxos", AnswersTheLastLeader), ("zab", AcknowledgesEpochWithAck)]
 )
@@ -214,7 +209,6 @@ EPAXOS_DISK = epaxos.DurableState(
 )
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize(
     ("disk", "kind", "durable", "lacking"),
     [
@@ -273,7 +267,7 @@ class CachesVerifiedContents(PbftCore):
         return statement in self._verified
 
 
-@pytest.mark.pinned("tendermint-TrustsMissedVotes-Missed.votes", "pbft-CachesVerifiedContents-Request")
+@pytest.mark.full(only=["hotstuff-TrustsKnownCertificates-Proposal.justify.votes"])
 @pytest.mark.parametrize(
     ("protocol", "core", "place"),
     [
@@ -297,7 +291,6 @@ class VerifiesEarlyVotesLater(TendermintCore):
         return super()._on_vote(vote)
 
 
-@pytest.mark.pinned
 def test_a_false_signature_may_wait_in_memory():
     result = hunt_in("tendermint", VerifiesEarlyVotesLater, 1_500)
     assert result.violated is None, result.report

@@ -17,6 +17,8 @@ from comitia.impl.raft import RaftCore
 
 from ...impl.runtime.sites import unpack_release
 
+pytestmark = pytest.mark.slow
+
 RELEASE_0_6_0 = "14a0514b"
 RELEASE_0_7_0 = "0b33529c"
 
@@ -47,6 +49,7 @@ def forbid_elections(folder):
     return folder
 
 
+@pytest.mark.full
 @pytest.mark.parametrize(
     ("sizes", "stage"),
     [({"model_states": 110}, "mine/lost-change"), ({"seeds_per_mix": 1}, "mixes"), ({}, "hunt in mine/wide")],
@@ -66,12 +69,14 @@ def test_each_stage_reads_the_copy_and_its_finding_replays(sizes, stage, shrink)
     assert comitia.verify("raft", replay="run.json")
 
 
+@pytest.mark.full(but=["./raft/small"])
 @pytest.mark.parametrize("target", ["raft", "raft/", "./raft/small", "{cwd}/raft"])
 def test_a_copy_hides_the_protocol_of_its_name(target):
     forbid_elections(copy(name="raft"))
     assert "NoElection" in comitia.verify(target.format(cwd=Path.cwd()), max_states=10).report
 
 
+@pytest.mark.full
 def test_a_cluster_keeps_its_copy_in_another_directory(monkeypatch):
     cluster = comitia.Cluster(forbid_elections(copy()), "abc")
     cluster.elect()
@@ -82,6 +87,7 @@ def test_a_cluster_keeps_its_copy_in_another_directory(monkeypatch):
     assert "NoElection" in result.report
 
 
+@pytest.mark.full(but=["paxos", "zab", "hotstuff"])
 @pytest.mark.parametrize("protocol", PROTOCOLS)
 def test_each_protocol_is_recognised_in_its_copy(protocol):
     folder = copy(protocol)
@@ -109,13 +115,13 @@ class HalfCommits(RaftCore):
         return 2 * len(servers) >= len(voters)
 
 
-@pytest.mark.pinned
 def test_a_variant_passes_only_against_its_own_specification():
     edit(copy() / "Raft.tla", r"(?m)^(CommitQuorumRule.* ==).*", r"\1 2 * Cardinality(Q) >= Cardinality(voters)")
     assert comitia.verify("mine/second-term", core=HalfCommits)
     assert comitia.verify("raft/second-term", core=HalfCommits).verdict == "action"
 
 
+@pytest.mark.full(only=["paxos"])
 @pytest.mark.parametrize("protocol", ["raft", "pbft", "paxos", "multipaxos", "zab"])
 def test_the_readme_names_rules_that_exist(protocol):
     folder = copy(protocol)
@@ -139,6 +145,7 @@ def test_wrong_targets_are_explained():
     assert "the modules of raft and pbft" in run("verify", "mine").stderr
 
 
+@pytest.mark.full
 def test_a_search_of_the_copy_itself_keeps_its_name():
     with (copy() / "models.toml").open("a") as suite:
         suite.write('\n[[search]]\nname = "small"\nsystem = "own.py:system"\n')
@@ -146,7 +153,6 @@ def test_a_search_of_the_copy_itself_keeps_its_name():
     assert comitia.verify("mine/small", core=RaftCore, max_states=1).verdict == "incomplete"
 
 
-@pytest.mark.pinned
 def test_the_cores_follow_the_copies_of_0_6_0(tmp_path, shrink):
     unpack_release(RELEASE_0_6_0, tmp_path / "release")
     shrink(model_states=110)
@@ -210,7 +216,6 @@ def copy_of_0_7_0(tmp_path):
     return Path("release/comitia/specs/raft")
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize("is_old", [False, True])
 def test_an_action_of_a_subclass_gets_no_optional_step(tmp_path, is_old):
     folder = copy_of_0_7_0(tmp_path) if is_old else copy()
@@ -222,7 +227,6 @@ def test_an_action_of_a_subclass_gets_no_optional_step(tmp_path, is_old):
     assert cluster.validate()
 
 
-@pytest.mark.pinned
 def test_a_copy_without_optional_steps_names_the_one_that_it_lacks(tmp_path):
     assert run_with_a_lost_follower(copy(), RewindsSilently).validate()
 

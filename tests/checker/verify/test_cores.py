@@ -12,15 +12,19 @@ from comitia.impl.protocols import PROTOCOLS
 from .reported import REPORTED
 from .seeded import BUGS, seeded
 
+pytestmark = pytest.mark.slow
+
 MODELS = {model.name: model for model in code_models()}
 CHEAP = ("raft/join", "paxos/reads", "multipaxos/pipeline", "zab/second-epoch", "epaxos/reads", "pbft/checkpoints")
 CHEAP += ("tendermint/locks", "hotstuff/small")
 
 
+@pytest.mark.full
 def test_each_protocol_has_one_default_model():
     assert sorted(model.protocol for model in MODELS.values() if model.default) == sorted(PROTOCOLS)
 
 
+@pytest.mark.full(but=["epaxos/recoveries"])
 @pytest.mark.protocol
 @pytest.mark.parametrize("name", MODELS)
 def test_a_model_passes_with_its_recorded_states(name):
@@ -28,6 +32,7 @@ def test_a_model_passes_with_its_recorded_states(name):
     assert result and not result.warnings and result.distinct == MODELS[name].distinct
 
 
+@pytest.mark.full(but=["epaxos/crash"])
 @pytest.mark.protocol
 @pytest.mark.parametrize("name", MODELS)
 def test_the_cores_deserve_to_be_trusted(name):
@@ -50,7 +55,7 @@ KILLERS = {
 }
 
 
-@pytest.mark.pinned("pbft-new-view-drops-certificate", "multipaxos-acknowledges-a-gap")
+@pytest.mark.full(but=["pbft-new-view-drops-certificate", "multipaxos-acknowledges-a-gap"])
 @pytest.mark.protocol
 @pytest.mark.parametrize("bug", [bug for bug in BUGS if not bug.startswith("raft-")])
 def test_a_seeded_bug_is_found_and_replayed(bug, tmp_path):
@@ -74,6 +79,7 @@ REPORTED_KILLERS = {
 """The reported bugs that a small model finds. A hunt finds the others."""
 
 
+@pytest.mark.full(but=["paxos-accepting-promises-nothing"])
 @pytest.mark.protocol
 @pytest.mark.parametrize("bug", [bug for bug in REPORTED if not bug.startswith("raft-")])
 def test_a_reported_bug_is_found(bug, monkeypatch):

@@ -13,6 +13,8 @@ from ...protocols.bugs.byzantine import BUGS
 from ...protocols.safe.change import SafeChange
 from ...protocols.safe.hotstuff import TWO_CHAIN_RULES, TwoChain
 
+pytestmark = pytest.mark.slow
+
 TENDERMINT_QUORUM = "TendermintReplicas.tla", "3 * Power(S) > 2 * Power(Replica)"
 WIDER_WINDOW = "PBFT.tla", "low[i] < n /\\ n <= low[i] + LogSize", "low[i] < n /\\ n <= low[i] + 2 * LogSize"
 
@@ -27,13 +29,13 @@ def simulated(folder, core, *runs):
     return simulations.plain()
 
 
+@pytest.mark.full(but=["tendermint"])
 @pytest.mark.parametrize("protocol", RESTATED_RULES)
 def test_a_comment_edits_no_rule(protocol, tmp_path):
     module = {"pbft": "PBFT.tla", "tendermint": "Tendermint.tla", "hotstuff": "HotStuff.tla"}[protocol]
     assert not edited_rules(copy_with(protocol, [(module, "\nSpec ==", "\n\\* Mine\nSpec ==")], tmp_path))
 
 
-@pytest.mark.pinned
 def test_two_chain_hotstuff_passes_only_with_its_copy(tmp_path):
     copy = copy_with("hotstuff", TWO_CHAIN_RULES, tmp_path)
     # The last run provokes a fork, whose evidence assumes three views.
@@ -58,12 +60,12 @@ class ProvesWithAnotherCertificate(TwoChain):
         return Commitment(proof.before, proof.blocks, proof.blocks[-1].justify)
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize(("core", "violated"), [(OneChain, "HotStuff"), (ProvesWithAnotherCertificate, "certificates")])
 def test_a_copy_of_the_commit_rule_still_refuses_a_wrong_commit(core, violated, tmp_path):
     assert simulated(copy_with("hotstuff", TWO_CHAIN_RULES, tmp_path), core, ("calm", 0)).violated == violated
 
 
+@pytest.mark.full(only=["reworded"])
 @pytest.mark.parametrize(
     ("rule", "seed", "violated"),
     [
@@ -84,6 +86,7 @@ class WiderWindow(PbftCore):
         return sequence <= self.low + 2 * self.config.window
 
 
+@pytest.mark.full
 def test_a_wider_window_passes_only_with_its_copy(shrink, tmp_path):
     copy = copy_with("pbft", [WIDER_WINDOW], tmp_path)
     assert simulated(bundled_folder("pbft"), WiderWindow, ("flooding", 0)).violated == "bounds"

@@ -11,6 +11,8 @@ from comitia.impl.protocols import PROTOCOLS
 
 from .seeded import seeded
 
+pytestmark = pytest.mark.slow
+
 SHARED = []
 
 
@@ -67,6 +69,7 @@ def replayed(target, found, tmp_path):
     return (again.verdict, again.violated, again.trace) == (found.verdict, found.violated, found.trace)
 
 
+@pytest.mark.full(but=["{'ordered': True}"])
 @pytest.mark.parametrize("fields", [{}, {"ordered": True}, {"duplicates": math.inf}, {"capacity": 2}], ids=str)
 def test_a_walk_finds_a_deep_bug_and_its_steps_replay(fields, tmp_path, monkeypatch):
     monkeypatch.setattr(hunt, "MAX_LEVELS", 3)
@@ -179,6 +182,7 @@ def test_options_that_do_not_go_together_are_refused(options):
         comitia.verify(SYSTEM, **options)
 
 
+@pytest.mark.full(but=["tendermint", "hotstuff"])
 @pytest.mark.protocol
 @pytest.mark.parametrize("protocol", PROTOCOLS)
 def test_an_unchanged_core_survives_a_few_walks(protocol):
@@ -186,6 +190,7 @@ def test_an_unchanged_core_survives_a_few_walks(protocol):
     assert result.verdict == "incomplete" and f"{protocol}/wide" in result.report and "made progress" in result.report
 
 
+@pytest.mark.full(but=["tendermint-5"])
 @pytest.mark.protocol
 @pytest.mark.parametrize("seed", range(6))
 @pytest.mark.parametrize("protocol", PROTOCOLS)
@@ -193,7 +198,6 @@ def test_an_unchanged_core_survives_in_each_variant(protocol, seed):
     assert comitia.verify(protocol, search="hunt", seed=seed, max_states=1_500).verdict == "incomplete"
 
 
-@pytest.mark.pinned
 def test_a_seeded_bug_of_a_core_is_found_and_replayed(tmp_path, monkeypatch):
     monkeypatch.setattr(hunt, "SHORTENING_STEPS", 100)
     with seeded("raft-forgets-vote"):

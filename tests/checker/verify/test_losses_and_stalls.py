@@ -8,6 +8,8 @@ import pytest
 from comitia import Spec, System
 from comitia.checker.verify import suffix
 
+pytestmark = pytest.mark.slow
+
 CHANNEL = r"""---- MODULE Channel ----
 EXTENDS Naturals, Sequences
 VARIABLE wire
@@ -65,7 +67,6 @@ def test_a_loss_is_the_action_that_the_spec_names(loss, channel):
     assert comitia.verify(channel(loss), search="hunt", max_states=300).verdict == "incomplete"
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize("search", [None, "hunt"])
 @pytest.mark.parametrize("losses", [0, 1, math.inf])
 def test_that_action_excuses_no_message_that_was_never_sent(losses, search, channel):
@@ -138,7 +139,6 @@ def loop_in(result):
     return titles[1 + next(index for index, title in enumerate(titles) if title.startswith("a suffix")) :]
 
 
-@pytest.mark.pinned
 def test_a_stall_shows_one_round_of_its_loop_also_in_a_replay(tmp_path):
     result = comitia.verify(STUCK, search="hunt")
     assert loop_in(result) == ["client times out: retry", *EXCHANGE]

@@ -14,6 +14,8 @@ from comitia.impl.raft import RaftCore
 from ...protocols.safe.change import SafeChange, safe_changes
 from ...protocols.safe.raft import RejectsOldHeartbeats
 
+pytestmark = pytest.mark.slow
+
 GUARD = 'm.mterm >= currentTerm[i] \\/ Without("IgnoreOldHeartbeat")'
 REWORDED = ("RaftExtended.tla", GUARD, GUARD.replace("m.mterm >= currentTerm[i]", "currentTerm[i] <= m.mterm"))
 MAPPING = "RaftExtended.trace.toml"
@@ -41,7 +43,7 @@ def verify_copy(tmp_path, monkeypatch, shrink):
     return run
 
 
-@pytest.mark.pinned("model")
+@pytest.mark.full(but=["model"])
 @pytest.mark.parametrize("stage", STAGES)
 def test_a_stale_entry_of_a_rule_file_is_a_warning(stage, verify_copy):
     result = verify_copy(stage, REWORDED)
@@ -63,7 +65,7 @@ FAULTS = {
 }
 
 
-@pytest.mark.pinned("alone-mapping", "simulation-rule")
+@pytest.mark.full(but=["alone-mapping", "simulation-rule"])
 @pytest.mark.parametrize("fault", FAULTS)
 @pytest.mark.parametrize("stage", ["alone", "simulation"])
 def test_a_fault_of_the_copy_is_not_blamed_on_the_code(stage, fault, verify_copy):
@@ -84,6 +86,7 @@ class VotesForAnyLog(RaftCore):
         return True
 
 
+@pytest.mark.full
 def test_an_unreported_step_leads_to_the_call_that_reports_it(shrink, tmp_path):
     shrink(alone_runs=10)
     _, change = safe_changes()["raft-RejectsOldHeartbeats"]
@@ -92,6 +95,7 @@ def test_an_unreported_step_leads_to_the_call_that_reports_it(shrink, tmp_path):
     assert "self._act(" in result.report and "rule-methods.md#reporting-steps" in result.report
 
 
+@pytest.mark.full
 def test_a_changed_rule_method_gets_no_such_advice(shrink):
     shrink(alone_runs=50)
     result = comitia.verify("raft", core=VotesForAnyLog)

@@ -6,7 +6,10 @@ from comitia.checker.report.steps import counterexample_lines
 from comitia.checker.results.check_result import Counterexample, Step
 from comitia.checker.verify.display import snapshot
 
+pytestmark = pytest.mark.slow
 
+
+@pytest.mark.full(only=["value1"])
 @pytest.mark.parametrize("value", [{}, [], (), set(), (1,), {1: [True, None]}, {"a": {(1, b"x")}}, "it's", 2**70])
 def test_a_snapshot_reads_as_its_repr(value):
     assert snapshot(value).text == repr(value)

@@ -26,6 +26,8 @@ import comitia
 import pytest
 from comitia.checker.verify.freezing import Freezer
 
+pytestmark = pytest.mark.slow
+
 Pair = collections.namedtuple("Pair", "left right")
 Colour = enum.IntEnum("Colour", "RED")
 
@@ -366,7 +368,6 @@ def test_a_crash_strikes_between_an_event_and_a_save(losses, tmp_path):
     assert comitia.verify(system).verdict == "action"
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize("is_skipping", [False, True])
 def test_a_pass_names_the_silent_steps_that_it_rests_on(tmp_path, is_skipping):
     class Node:

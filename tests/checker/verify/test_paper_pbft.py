@@ -11,7 +11,7 @@ from comitia.impl.pbft import PaperPbft, paper
 
 from .paper_pbft_edits import BUGS, SAFE_EDITS, SUBTLER_BUGS
 
-pytestmark = pytest.mark.protocol("pbft")
+pytestmark = [pytest.mark.slow, pytest.mark.protocol("pbft")]
 
 FINDINGS = {
     "small_prepare_quorum": "CommitAfterPrepared",
@@ -60,7 +60,9 @@ def verify_copy(tmp_path, monkeypatch):
     return verify
 
 
-@pytest.mark.pinned("small_commit_quorum", "trusts_new_primary")
+@pytest.mark.full(
+    but=["small_commit_quorum", "small_checkpoint_quorum", "trusts_reported_prepares", "trusts_new_primary"]
+)
 @pytest.mark.parametrize("bug", BUGS | SUBTLER_BUGS)
 def test_a_bug_in_a_copy_is_found(bug, verify_copy):
     result = verify_copy((BUGS | SUBTLER_BUGS)[bug])
@@ -68,6 +70,7 @@ def test_a_bug_in_a_copy_is_found(bug, verify_copy):
     assert FINDINGS[bug] in result.report.splitlines()[0]
 
 
+@pytest.mark.full
 @pytest.mark.parametrize("edit", ["none", *SAFE_EDITS])
 def test_a_safe_copy_passes_all_stages(edit, verify_copy):
     result = verify_copy(SAFE_EDITS.get(edit, ()))
@@ -75,7 +78,7 @@ def test_a_safe_copy_passes_all_stages(edit, verify_copy):
     assert "timer rule" not in result.report
 
 
-@pytest.mark.pinned("none")
+@pytest.mark.full(but=["none"])
 @pytest.mark.parametrize("edit", ["none", "proposes_at_even_ticks"])
 def test_a_sample_of_the_stages_passes_and_demands_progress_unless_a_timer_is_new(edit, verify_copy, shrink):
     shrink(alone_runs=5, model_states=100, hunt_steps=100)
@@ -84,6 +87,7 @@ def test_a_sample_of_the_stages_passes_and_demands_progress_unless_a_timer_is_ne
     assert ("no progress is demanded" in result.stages[-1]["summary"]) == (edit != "none")
 
 
+@pytest.mark.full
 def test_the_duties_of_a_copy_follow_the_quorums_that_it_declares(verify_copy, shrink):
     shrink(alone_runs=20)
     waits = "own.content.digest)) >= self.config.quorum", "own.content.digest)) >= len(self.config.replicas)"
@@ -104,6 +108,7 @@ def test_each_stage_runs_the_copy(sizes, verify_copy, shrink):
     assert not result and "RuntimeError: mine" in result.report
 
 
+@pytest.mark.full(but=["pbft/requests"])
 @pytest.mark.parametrize("name", [model.name for model in models_of("pbft", is_paper=True) if model.is_redundant])
 def test_the_core_fits_and_passes_the_other_small_models(name):
     result = comitia.verify(name, core=PaperPbft)

@@ -13,6 +13,8 @@ from comitia.impl.raft import PaperRaft, RaftCore
 
 from .paper_raft_edits import BUGS, FURTHER_BUGS, SAFE_EDITS, write_copy
 
+pytestmark = pytest.mark.slow
+
 SAME_SIZE_BUG = [("2 * servers > len", "9 * servers > len")]
 
 
@@ -24,7 +26,14 @@ def copy(tmp_path, monkeypatch):
         sys.modules.pop(name, None)
 
 
-@pytest.mark.pinned("a-vote-alone-is-not-saved", "follower-commits-unchecked-entries")
+@pytest.mark.full(
+    but=[
+        "follower-commits-unchecked-entries",
+        "a-vote-alone-is-not-saved",
+        "a-new-term-keeps-the-vote",
+        "follower-acknowledges-its-whole-log",
+    ]
+)
 @pytest.mark.parametrize("bug", [*BUGS, *FURTHER_BUGS])
 def test_a_planted_bug_is_found(bug, copy):
     result = comitia.verify("raft", core=write_copy(copy, (BUGS | FURTHER_BUGS)[bug]))
@@ -32,6 +41,7 @@ def test_a_planted_bug_is_found(bug, copy):
     assert result.verdict != "assert", "the edit must break a rule, and not just raise an exception"
 
 
+@pytest.mark.full
 @pytest.mark.parametrize("edit", ["none", *SAFE_EDITS])
 def test_a_safe_edit_passes(edit, copy):
     result = comitia.verify("raft", core=write_copy(copy, SAFE_EDITS.get(edit, ())))
@@ -47,7 +57,6 @@ def test_each_edit_fits_the_file(copy):
         write_copy(copy, edits)
 
 
-@pytest.mark.pinned
 def test_a_pass_names_the_file_and_its_stages(copy, shrink):
     shrink(alone_runs=3, random_seeds=1)
     result = comitia.verify("raft", core=write_copy(copy))
@@ -55,6 +64,7 @@ def test_a_pass_names_the_file_and_its_stages(copy, shrink):
     assert "my_raft.py" in result.report
 
 
+@pytest.mark.full
 def test_each_stage_runs_the_copy(copy, shrink):
     core = write_copy(copy, SAME_SIZE_BUG)
     for sizes, stage in [
@@ -69,7 +79,6 @@ def test_each_stage_runs_the_copy(copy, shrink):
         assert last["outcome"] == "finding" and last["name"].endswith(stage)
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize("is_extended", [False, True], ids=["the copy", "a subclass in another file"])
 @pytest.mark.parametrize("cache", ["module", "bytecode"])
 def test_an_edit_is_checked_although_python_has_cached_the_file(cache, is_extended, copy, monkeypatch):
@@ -89,7 +98,6 @@ def test_an_edit_is_checked_although_python_has_cached_the_file(cache, is_extend
     assert comitia.verify("raft/small", core=core, max_states=50).verdict == "action"
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize(
     ("edit", "problem"),
     [
@@ -117,6 +125,7 @@ def test_a_message_that_is_sent_but_never_handled_is_named(copy):
     assert comitia.verify("raft", core=write_copy(copy, edits)).violated == "AcceptOwnMessages"
 
 
+@pytest.mark.full
 def test_a_saved_run_repeats_only_on_the_same_kind_of_core(copy):
     class VotesForAnyLog(RaftCore):
         def _is_up_to_date(self, last_index, last_term):
@@ -140,6 +149,7 @@ def test_a_model_with_extensions_is_refused():
         comitia.verify("raft/snapshots", core=PaperRaft)
 
 
+@pytest.mark.full
 def test_a_copy_of_the_specification_judges_the_copy_of_the_code(copy, shrink):
     shrink(alone_runs=50)
     folder = copy.with_name("mine")

@@ -9,6 +9,8 @@ from comitia.impl import pbft, raft
 
 from .paper_raft_edits import RESTART_TIMER
 
+pytestmark = pytest.mark.slow
+
 PAPERS = {"raft": raft.paper, "pbft": pbft.paper}
 RESTART_ON_EXECUTION = "self.timers.waited_ticks = self.timers.attempts = 0"
 
@@ -69,7 +71,9 @@ def copy(tmp_path):
     return write
 
 
-@pytest.mark.pinned("slow-heartbeats", "a-vote-restarts-nothing", "an-execution-restarts-nothing")
+@pytest.mark.full(
+    but=["slow-heartbeats", "a-vote-restarts-nothing", "a-fixed-timeout", "an-execution-restarts-nothing"]
+)
 @pytest.mark.parametrize("name", DEPARTURES)
 def test_a_broken_timer_rule_is_one_doubt(name, copy, shrink):
     protocol, rule, runs, old, new = DEPARTURES[name]
@@ -79,13 +83,13 @@ def test_a_broken_timer_rule_is_one_doubt(name, copy, shrink):
     assert result.exit_code == 3 and f"weaker {rule}" in result.doubts
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize("rule", FAILURES)
 def test_a_raft_that_never_campaigns_or_names_no_leader_fails(rule, copy, shrink):
     shrink(alone_runs=5)
     assert comitia.verify("raft", core=copy("raft", *FAILURES[rule])).violated == rule
 
 
+@pytest.mark.full(but=["raft"])
 @pytest.mark.parametrize(("protocol", "core"), [("raft", raft.PaperRaft), ("pbft", pbft.PaperPbft)], ids=PAPERS)
 def test_the_unchanged_file_keeps_its_timer_rules(protocol, core, shrink):
     shrink(alone_runs=15)

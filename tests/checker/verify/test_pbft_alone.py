@@ -22,7 +22,7 @@ from .reported import REPORTED
 from .safe_pbfts import SAFE_VARIANTS, FetchesFirst, LargeQuorums
 from .seeded import BUGS, seeded
 
-pytestmark = pytest.mark.protocol("pbft")
+pytestmark = [pytest.mark.slow, pytest.mark.protocol("pbft")]
 
 NEED_A_CLUSTER = {
     byzantine.AnyExecutionRestartsTimer: "progress",
@@ -51,7 +51,6 @@ def assert_found_by_the_first_stage(result):
     assert [(stage["name"], stage["outcome"]) for stage in result.stages] == [("pbft/alone", "finding")]
 
 
-@pytest.mark.pinned
 def test_the_core_passes_and_exercises_each_action_and_rule():
     alone = run_alone(PbftCore, range(20))
     assert alone.plain()
@@ -66,6 +65,7 @@ def test_the_peers_quote_no_proposal_that_the_starting_disk_has_discarded():
     assert run_alone(PbftCore, [4145]).plain()
 
 
+@pytest.mark.full
 def test_the_earliest_of_two_certificates_is_found_shrunk_and_replayed(tmp_path):
     found = comitia.verify("pbft", core=WithoutHighestView)
     assert_found_by_the_first_stage(found)
@@ -83,18 +83,20 @@ class ExecutesTwiceInOneBatch(PbftCore):
         return tuple(request.content for request in batch if request.content in new)
 
 
-@pytest.mark.pinned("WithoutCommitQuorum", "LosesCheckpoint", "ExecutesTwiceInOneBatch")
+@pytest.mark.full(but=["WithoutCommitQuorum", "WithoutPrepareQuorum", "LosesCheckpoint", "ExecutesTwiceInOneBatch"])
 @pytest.mark.parametrize("core", [*WRONG_CORES, ExecutesTwiceInOneBatch])
 def test_a_wrong_core_is_found(core, without_shrinking):
     assert_found_by_the_first_stage(comitia.verify("pbft", core=core))
 
 
+@pytest.mark.full(but=["pbft-new-view-drops-certificate"])
 @pytest.mark.parametrize("bug", [bug for bug in BUGS | REPORTED if bug.startswith("pbft")])
 def test_a_wrong_edit_is_found(bug, without_shrinking):
     with seeded(bug):
         assert_found_by_the_first_stage(comitia.verify("pbft"))
 
 
+@pytest.mark.full
 @pytest.mark.parametrize(("core", "guarantee"), list(NEED_A_CLUSTER.items()))
 def test_the_simulations_find_a_wrong_timer(core, guarantee, monkeypatch):
     sizes = replace(stages.stage_sizes("pbft"), alone_runs=0, seeds_per_mix=0)
@@ -103,13 +105,14 @@ def test_the_simulations_find_a_wrong_timer(core, guarantee, monkeypatch):
     assert comitia.verify("pbft", core=core).violated == guarantee
 
 
+@pytest.mark.full
 def test_the_simulations_find_a_wrong_client(monkeypatch, shrink):
     shrink(seeds_per_mix=1)
     monkeypatch.setattr(ClientCore, "_replies_needed", ClientWithoutWitness._replies_needed)
     assert "WeakReplies" in comitia.verify("pbft").report
 
 
-@pytest.mark.pinned("LargeQuorums-3", "TrustsTheLemmas-3")
+@pytest.mark.full(but=["LargeQuorums-3", "TrustsTheLemmas-3"])
 @pytest.mark.parametrize("runs", [3, 25])
 @pytest.mark.parametrize("core", SAFE_VARIANTS)
 def test_a_safe_variant_passes(core, runs):
@@ -149,6 +152,7 @@ class FewCommits(PbftCore):
         return len(self.config.replicas) - self.config.faults
 
 
+@pytest.mark.full
 @pytest.mark.parametrize("core", [FewCommits, LargeQuorums])
 def test_a_copy_with_other_quorums_accepts_only_its_own_core(core, tmp_path, shrink, without_shrinking):
     sizes = {"Commit": "2 * F + 1", "ViewChange": "N - F"} if core is FewCommits else {"": "N - F"}

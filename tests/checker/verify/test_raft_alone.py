@@ -25,6 +25,8 @@ from .raft_variants import BacksOff, Cautious, Compressing, OtherTimers, WorksAt
 from .reported import REPORTED
 from .seeded import BUGS, seeded
 
+pytestmark = pytest.mark.slow
+
 RAFT = bundled_folder("raft")
 CORES = [*(bug.make_core for bug in (*SEEDED_BUGS.values(), *SERVICE_BUGS)), WithoutLeaseLimit]
 EDITS = [bug for bug in BUGS | REPORTED | HELD_OUT if bug.startswith("raft-")]
@@ -57,7 +59,6 @@ def assert_found_first(result):
     assert [(ended["name"], ended["outcome"]) for ended in result.stages] == [("raft/alone", "finding")]
 
 
-@pytest.mark.pinned
 @pytest.mark.sampled(50)
 @pytest.mark.parametrize("seed", range(50))
 @pytest.mark.parametrize("core", [RaftCore, OtherTimers, WorksAtTicks, Cautious])
@@ -67,12 +68,14 @@ def test_a_safe_core_passes(core, seed):
     assert alone.plain()
 
 
+@pytest.mark.full(but=["WithoutAckVerifiedOnly", "WithoutLoyalty"])
 @pytest.mark.protocol("raft")
 @pytest.mark.parametrize("core", CORES)
 def test_a_missing_guard_is_found(core, unshrunk):
     assert_found_first(comitia.verify("raft", core=core))
 
 
+@pytest.mark.full(but=["raft-new-leader-drops-reads", "raft-reads-without-a-quorum"])
 @pytest.mark.protocol("raft")
 @pytest.mark.parametrize("bug", EDITS)
 def test_a_seeded_bug_is_found(bug, unshrunk):
@@ -80,6 +83,7 @@ def test_a_seeded_bug_is_found(bug, unshrunk):
         assert_found_first(comitia.verify("raft"))
 
 
+@pytest.mark.full(but=["_advance_commit_index-LeaveNothingUndone", "_restore_log-the code raises AttributeError"])
 @pytest.mark.parametrize(
     ("method", "headline"),
     [
@@ -109,7 +113,6 @@ class VotesAfterRestart(RaftCore):
         self._leader_heard_at = -self.config.election_ticks
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize("core", [EarlyTimer, VotesAfterRestart])
 def test_each_source_of_a_lease_promise_binds(core, unshrunk):
     assert comitia.verify("raft/alone", core=core).violated == "KeepLeasePromise"
@@ -136,6 +139,7 @@ def test_a_finding_is_shrunk_named_drawn_and_replayed(tmp_path):
     assert "has changed since" in command("raft", "--replay", saved).stderr
 
 
+@pytest.mark.full
 def test_a_pass_says_what_it_exercised_and_replaced(shrink):
     shrink(model_states=110, alone_runs=3)
     report = json.loads(command("raft", "--json", "-").stdout)
@@ -177,6 +181,7 @@ class HalfCommits(RaftCore):
         return 2 * len(servers) >= len(voters)
 
 
+@pytest.mark.full
 def test_another_quorum_passes_only_against_its_copy(tmp_path, shrink, unshrunk):
     shrink(alone_runs=30)
     rule = r"\1 2 * Cardinality(Q) >= Cardinality(voters)"
@@ -185,6 +190,7 @@ def test_another_quorum_passes_only_against_its_copy(tmp_path, shrink, unshrunk)
     assert_found_first(comitia.verify("raft", core=HalfCommits))
 
 
+@pytest.mark.full
 def test_a_copy_that_cannot_be_extended_gets_the_other_stages(tmp_path, shrink):
     shrink(alone_runs=1)
     result = comitia.verify(edited_copy(tmp_path, "RaftExtended.tla", "joinVars", "admissionVars"))
@@ -192,6 +198,7 @@ def test_a_copy_that_cannot_be_extended_gets_the_other_stages(tmp_path, shrink):
     assert "RaftAlone.tla" in result.report
 
 
+@pytest.mark.full(only=["raft/alone-options1-its own encoding", "raft/pre-votes-options5-sets `pre_vote` to False"])
 @pytest.mark.parametrize(
     ("target", "options", "problem"),
     [

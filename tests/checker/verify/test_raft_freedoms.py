@@ -16,6 +16,8 @@ from comitia.impl.simulator.raft import SCENARIOS, simulate
 from ...protocols.safe.change import SafeChange
 from ...protocols.safe.raft import BatchesUntilTick, Halving
 
+pytestmark = pytest.mark.slow
+
 STRICTER_SENDING = "Raft.tla", "/\\ prev + n <= Len(log[i])", "/\\ prev + n <= Len(log[i]) /\\ n < 1"
 
 
@@ -34,20 +36,17 @@ class Pipelining(Halving):
         super().__init__(node_id, peers, replace(config, max_inflight_messages=4, overlap_persist=True), *rest)
 
 
-@pytest.mark.pinned
 def test_the_basic_simulations_judge_a_subclass_by_the_extended_specification():
     result = simulated(Pipelining, "hand-over")
     assert result, result.report
 
 
-@pytest.mark.pinned
 def test_an_edit_of_the_basic_specification_alone_still_counts(tmp_path):
     result = simulated(Halving, "calm", folder=copy_with(tmp_path, STRICTER_SENDING))
     assert result.violated == "Raft"
     assert "lacks your edit of SendAppendEntries" in " ".join(result.report.split())
 
 
-@pytest.mark.pinned
 def test_an_edit_of_both_specifications_is_not_hidden(tmp_path):
     _, *texts = STRICTER_SENDING
     assert hidden_edits(copy_with(tmp_path, STRICTER_SENDING, ("RaftExtended.tla", *texts))) == []
@@ -69,7 +68,6 @@ class Unanimous(RaftCore):
         return servers == voters
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize(
     ("core", "mix", "rule"),
     [
@@ -90,7 +88,6 @@ class Sticky(RaftCore):
         return is_rival or super()._ignores(message)
 
 
-@pytest.mark.pinned
 def test_a_core_may_ignore_candidates_while_it_knows_a_leader():
     start = {"theme": "elections", "settings": {}}
     run = repeat_run(RaftHarness, Sticky, start, [[{"kind": "heartbeat"}], [{"kind": "vote request", "later": 1}]])
@@ -104,6 +101,7 @@ class SendsAtHeartbeats(RaftCore):
             super()._send_news()
 
 
+@pytest.mark.full
 def test_the_hunt_waits_for_work_that_needs_a_heartbeat():
     assert comitia.verify("raft", core=SendsAtHeartbeats, search="hunt", seed=0, max_states=4000).violated is None
 
@@ -116,7 +114,6 @@ class Unchanged(RaftCore):
     pass
 
 
-@pytest.mark.pinned
 def test_a_small_model_has_the_same_states_for_a_subclass_that_changes_nothing():
     original = comitia.verify("raft/second-term")
     assert comitia.verify("raft/second-term", core=Unchanged, max_states=1000).distinct == original.distinct
@@ -129,12 +126,10 @@ class LimitsBacklog(RaftCore):
         return super()._on_proposals(commands, context)
 
 
-@pytest.mark.pinned
 def test_a_leader_may_refuse_proposals_for_a_reason_of_its_own():
     assert simulate(0, "lossy", make_core=LimitsBacklog).acknowledged
 
 
-@pytest.mark.pinned
 def test_a_write_that_finds_no_leader_is_repeated():
     scenario = replace(SCENARIOS["slow-link"], safety_phase_ms=1, liveness_phase_ms=2500)
     assert [finding.is_budget for finding in simulate(0, scenario, judge="without budgets").findings] == [True]

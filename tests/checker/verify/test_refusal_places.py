@@ -10,6 +10,8 @@ from comitia.checker.verify.subclasses import Subclass
 from comitia.impl.pbft import PbftCore
 from comitia.impl.raft import RaftCore
 
+pytestmark = pytest.mark.slow
+
 
 class VotesForAnyLog(RaftCore):
     def _is_up_to_date(self, last_index, last_term):
@@ -21,7 +23,6 @@ class NeedsOnePrepare(PbftCore):
         return 1
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize(("protocol", "core"), [("raft", VotesForAnyLog), ("pbft", NeedsOnePrepare)])
 def test_a_refused_step_has_violated_at(protocol, core, monkeypatch):
     monkeypatch.setattr(shrinking, "MAX_REPEATED_MOVES", 0)

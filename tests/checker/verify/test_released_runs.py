@@ -6,6 +6,8 @@ import comitia
 import pytest
 from comitia.impl.paxos import PaxosCore
 
+pytestmark = pytest.mark.slow
+
 SAVED = Path(__file__).parents[2] / "testdata" / "verify"
 
 
@@ -16,7 +18,6 @@ class Paxos(PaxosCore):
         return True
 
 
-@pytest.mark.pinned
 def test_a_timeout_in_a_saved_run_of_paxos_finds_its_slot():
     result = comitia.verify("paxos", core=Paxos, replay=SAVED / "paxos-0.7.0.json")
     assert result.verdict == "action" and "RefuseOldAccept" in result.report

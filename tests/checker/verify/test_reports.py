@@ -13,6 +13,8 @@ from comitia.checker.commands.cli import main
 
 from ...imports import ROOT
 
+pytestmark = pytest.mark.slow
+
 EXAMPLE = (ROOT / "docs/examples/commit.py").read_text(encoding="utf-8")
 PAGE = (ROOT / "docs/test-code/python.md").read_text(encoding="utf-8")
 FIXED = re.sub(r"( +ctx.broadcast\(decision\)\n)(.*\n)", r"\2\1", EXAMPLE)
@@ -53,6 +55,7 @@ def test_the_page_has_an_arrow_for_each_receipt(verify):
     assert arrows == {at: step["action"] for at, step in enumerate(run["steps"]) if "receives" in str(step["action"])}
 
 
+@pytest.mark.full(only=["--options0-3-stopped before the end"])
 @pytest.mark.parametrize(
     ("old", "new", "options", "code", "text"),
     [

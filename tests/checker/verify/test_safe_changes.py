@@ -5,6 +5,8 @@ import pytest
 
 from ...protocols.safe.change import safe_changes
 
+pytestmark = pytest.mark.slow
+
 CHANGES = safe_changes()
 
 
@@ -13,15 +15,18 @@ def verify(name, folder):
     return comitia.verify(change.target(protocol, folder), core=change.core)
 
 
-@pytest.mark.pinned(
-    "epaxos-BatchClock",
-    "hotstuff-ExponentialPacemaker",
-    "multipaxos-FollowerCountsVotes",
-    "paxos-TwoPromises",
-    "pbft-ForwardsBeforeSuspecting",
-    "raft-GivesUpLostElections",
-    "tendermint-GossipsVotes",
-    "zab-HalfCommits",
+@pytest.mark.full(
+    but=[
+        "epaxos-BatchClock",
+        "hotstuff-ExponentialPacemaker",
+        "hotstuff-TwoChain",
+        "multipaxos-FollowerCountsVotes",
+        "paxos-TwoPromises",
+        "pbft-ForwardsBeforeSuspecting",
+        "raft-GivesUpLostElections",
+        "tendermint-GossipsVotes",
+        "zab-HalfCommits",
+    ]
 )
 @pytest.mark.parametrize("name", CHANGES)
 def test_a_safe_change_passes_a_sample_of_the_stages(name, shrink, tmp_path):
@@ -30,6 +35,7 @@ def test_a_safe_change_passes_a_sample_of_the_stages(name, shrink, tmp_path):
     assert result, result.report
 
 
+@pytest.mark.full
 @pytest.mark.protocol
 @pytest.mark.parametrize("name", CHANGES)
 def test_a_safe_change_passes_all_stages(name, tmp_path):

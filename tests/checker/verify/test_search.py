@@ -11,10 +11,11 @@ from comitia.checker.verify.tables import KeySet
 
 from .naive import NaiveSearch, generated
 
+pytestmark = pytest.mark.slow
+
 MAX_STATES = 200
 
 
-@pytest.mark.pinned
 @pytest.mark.sampled(30)
 @pytest.mark.parametrize("seed", range(200))
 def test_states_and_verdicts_equal_those_of_a_naive_search(seed, monkeypatch):

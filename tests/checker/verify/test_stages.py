@@ -24,6 +24,8 @@ from comitia.impl.simulator.raft import simulate as simulate_raft
 from .held_out import HELD_OUT
 from .seeded import seeded
 
+pytestmark = pytest.mark.slow
+
 RULES_PAGE = Path(__file__).parents[3] / "docs/reference/rule-methods.md"
 
 
@@ -54,6 +56,7 @@ class Counting(PbftCore):
         return super().step(message)
 
 
+@pytest.mark.full
 @pytest.mark.protocol
 @pytest.mark.parametrize("protocol", PROTOCOLS)
 def test_each_protocol_passes_all_stages(protocol):
@@ -61,6 +64,7 @@ def test_each_protocol_passes_all_stages(protocol):
     assert result and not result.warnings
 
 
+@pytest.mark.full
 def test_a_pass_has_the_bounds_and_coverage_of_the_default_model(shrink):
     shrink(model_states=600)
     report = json.loads(command("hotstuff", "--json", "-").stdout)
@@ -70,6 +74,7 @@ def test_a_pass_has_the_bounds_and_coverage_of_the_default_model(shrink):
     assert report["unreached"] == alone["unreached"] == comitia.verify("hotstuff").unreached != {}
 
 
+@pytest.mark.full
 def test_a_pass_lists_its_stages_and_what_it_left_out(shrink):
     shrink(model_states=110, random_seeds=1)
     result = comitia.verify("raft", core=type("Same", (RaftCore,), {}))
@@ -78,6 +83,7 @@ def test_a_pass_lists_its_stages_and_what_it_left_out(shrink):
         assert text in result.report
 
 
+@pytest.mark.full(only=["raft-RaftCore-hunt", "paxos-PaxosLog-mix", "zab-ZabCore-hunt"])
 @pytest.mark.parametrize("sizes", [{"model_states": 6000}, {"seeds_per_mix": 1}, {}], ids=["model", "mix", "hunt"])
 @pytest.mark.parametrize(("protocol", "base"), [(name, base) for name in PROTOCOLS for base in BASES[name]])
 def test_each_stage_runs_the_subclass(protocol, base, sizes, shrink):
@@ -116,13 +122,13 @@ def test_a_core_that_stalls_without_any_fault_has_not_just_lost_tolerance(shrink
     assert result.verdict == "deadlock" and "without new work" in result.report
 
 
+@pytest.mark.full
 def test_a_core_with_endless_states_passes_and_names_the_incomplete_model(shrink):
     shrink(model_states=70)
     result = comitia.verify("pbft", core=Counting)
     assert result and "does not fit" in result.report and "INCOMPLETE: stopped at" in result.report
 
 
-@pytest.mark.pinned
 def test_a_lack_of_memory_does_not_excuse_a_changed_core(shrink, monkeypatch):
     shrink(model_states=70)
     monkeypatch.setattr("comitia.checker.verify.verification.MEMORY_SHARE", 0)
@@ -140,6 +146,7 @@ class Hoarding(RaftCore):
         self.hoard = list(self.hoard)
 
 
+@pytest.mark.full
 def test_an_exceeded_budget_is_a_warning_for_a_subclass(shrink):
     shrink(random_seeds=1)
     with pytest.raises(OracleViolation, match="memory violated"):
@@ -150,7 +157,6 @@ def test_an_exceeded_budget_is_a_warning_for_a_subclass(shrink):
     assert comitia.verify("raft", core=Hoarding, strict=True).exit_code == 1
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize(("options", "exit_code"), [((), 0), (("--strict",), 1)])
 def test_an_exceeded_budget_is_advice(shrink, options, exit_code):
     shrink(random_seeds=1)
@@ -163,7 +169,6 @@ class AcceptsAnyBallot(PaxosCore):
         return True
 
 
-@pytest.mark.pinned
 def test_a_simulation_ends_at_its_limit_on_work_and_is_still_validated(shrink, monkeypatch, tmp_path):
     shrink(seeds_per_mix=1)
     monkeypatch.setattr(simulations, "MAX_ACTIONS", 300)
@@ -186,6 +191,7 @@ def test_one_simulation_of_each_mix_follows_the_first_stage(protocol, first):
     assert names[0] == first and "mixes of faults" in names[1] and len(set(names)) == len(names)
 
 
+@pytest.mark.full
 def test_the_runs_alone_are_the_same_in_two_stages(shrink, monkeypatch):
     shrink(alone_runs=4)
     at_once = comitia.verify("pbft")
@@ -203,6 +209,7 @@ def test_each_finished_stage_is_shown(shrink, monkeypatch):
     assert len(lines) == 3 and all(line in result.stderr for line in lines)
 
 
+@pytest.mark.full
 def test_a_refusal_by_the_bundled_specification_says_how_to_copy_it(shrink, tmp_path):
     shrink(alone_runs=50)
     assert "`comitia new mine --from raft`" in comitia.verify("raft", core=VotesForAnyLog).report
@@ -215,6 +222,7 @@ def test_a_stop_is_no_pass():
     assert command("raft", "--stop-after", "0.2").exit_code == 3
 
 
+@pytest.mark.full(only=["options0"])
 @pytest.mark.parametrize("options", [{"search": "breadth-first"}, {"max_depth": 2}, {"max_states": 2}])
 def test_a_search_or_a_limit_selects_the_default_model(options):
     result = comitia.verify("hotstuff", **options)
@@ -244,6 +252,13 @@ def test_the_simulator_notices_a_needless_view_change(bug):
             simulate_pbft(seed, "rotation")
 
 
+@pytest.mark.full(
+    but=[
+        "pbft-commit-quorum-is-always-2f-plus-1",
+        "pbft-entering-a-view-drops-certificates",
+        "pbft-new-view-may-hold-other-views",
+    ]
+)
 @pytest.mark.protocol
 @pytest.mark.parametrize("bug", [bug for bug in HELD_OUT if not bug.startswith("raft-")])
 def test_a_held_out_bug_is_found(bug):

@@ -20,6 +20,8 @@ from comitia.impl.zab import ZabCore
 from ...protocols.safe.change import safe_changes
 from .paper_raft_edits import write_copy
 
+pytestmark = pytest.mark.slow
+
 WEAKER = ("weaker tolerance",)
 CHANGES = safe_changes()
 
@@ -91,7 +93,7 @@ def first_line(result):
     return result.report.partition("\n")[0]
 
 
-@pytest.mark.pinned("pbft", "paxos", "multipaxos-hidden")
+@pytest.mark.full(only=["raft", "epaxos", "tendermint", "hotstuff"])
 @pytest.mark.parametrize("name", LARGE_QUORUMS)
 def test_a_large_quorum_is_a_doubt(name):
     result = comitia.verify(name.partition("-")[0], core=LARGE_QUORUMS[name])
@@ -106,7 +108,7 @@ def test_a_copy_of_the_paper_that_needs_all_servers_is_reported(tmp_path, monkey
     assert result.doubts == WEAKER
 
 
-@pytest.mark.pinned("tendermint")
+@pytest.mark.full(but=["tendermint"])
 @pytest.mark.parametrize("protocol", PROTOCOLS)
 def test_a_bundled_core_is_not_reported(protocol):
     result = comitia.verify(protocol, strict=True)
@@ -114,6 +116,7 @@ def test_a_bundled_core_is_not_reported(protocol):
     assert result.stages[0]["summary"].startswith(("17 simulated runs", "25 simulated runs"))
 
 
+@pytest.mark.full(but=["tendermint-SkipsNeedlessTimeout"])
 @pytest.mark.parametrize("name", CHANGES)
 def test_a_safe_change_is_reported_only_if_it_needs_more_servers(name, tmp_path):
     protocol, change = CHANGES[name]

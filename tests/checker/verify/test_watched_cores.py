@@ -13,6 +13,8 @@ from comitia.impl.pbft.messages import Commit
 from comitia.impl.raft.messages import VoteResponse
 from comitia.impl.signing import Signature, Signed, Votes
 
+pytestmark = pytest.mark.slow
+
 COMMIT = Signed(sender="a", content=Commit(0, 1, bytes(32)), proof=Signature(b"genuine"))
 
 

@@ -18,7 +18,7 @@ from .decisions import DECISIONS
 from .machines import FAST, SLOW, run_on
 from .models import MODELS
 
-pytestmark = pytest.mark.pinned
+pytestmark = pytest.mark.slow
 
 
 @pytest.fixture

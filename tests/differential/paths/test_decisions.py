@@ -11,7 +11,7 @@ from .models import MODELS
 from .readers import ROOT, cpp_readings, python_readings, readers
 from .walk import Walk
 
-pytestmark = pytest.mark.pinned
+pytestmark = pytest.mark.slow
 REQUIRED = {"decides", "files", "changes"}
 OPTIONAL = {"model", "taken", "avoided", "command", "events", "notice", "tests"}
 

@@ -7,7 +7,7 @@ from .decisions import DECISIONS
 from .models import LONG, MODELS
 from .walk import Walk
 
-pytestmark = [pytest.mark.pinned, pytest.mark.usefixtures("compiler")]
+pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("compiler")]
 
 
 @pytest.mark.parametrize("name", MODELS)

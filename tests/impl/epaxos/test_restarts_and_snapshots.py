@@ -38,6 +38,7 @@ def test_only_the_first_read_after_a_start_writes_to_the_disk() -> None:
     assert core.handle([Read(2)]).persist is None
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("compactions", "restarts"), [(1, False), (1, True), (2, False)])
 @pytest.mark.parametrize("own_commands", [1, MAX_FETCHED + 5])
 def test_a_server_catches_up_although_it_has_compacted_other_commands(

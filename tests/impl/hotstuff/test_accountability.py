@@ -25,6 +25,7 @@ def commitment(views: Iterable[int], voters: str, before: Block | None = None) -
     return Commitment(header, tuple(blocks), certified(vote_for(blocks[-1]), voters))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("first", "second"),
     [

@@ -12,6 +12,8 @@ from comitia.impl.simulator.hotstuff.scenarios import BASIC_ATTACKS
 from ..replicas import REPLICAS
 from .support import QUICK, BasicCluster, certified, child, vote_for
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.mark.parametrize("replicas", [1, 2, 3, 4])
 def test_a_decision_costs_what_the_closed_form_says(replicas: int) -> None:
@@ -55,6 +57,7 @@ def test_a_replica_that_restarts_goes_on_in_the_phase_that_it_was_in() -> None:
     assert len(cluster.decided()[0]) > 5
 
 
+@pytest.mark.full(but=["silence", "withholding", "bad-proofs", "twins", "mixed", "old-proofs", "staggering", "nagging"])
 @pytest.mark.parametrize("attack", BASIC_ATTACKS)
 def test_under_every_attack_correct_replicas_agree_and_go_on(attack: str) -> None:
     for seed in range(3):

@@ -35,6 +35,7 @@ def voted(effects: Any) -> list[Digest]:
     ]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("replicas", [1, 2, 3, 4])
 def test_a_block_costs_what_the_closed_form_says(replicas: int) -> None:
     cluster = Cluster(replace(QUICK, replicas=REPLICAS[:replicas]))
@@ -45,6 +46,7 @@ def test_a_block_costs_what_the_closed_form_says(replicas: int) -> None:
     assert [value[:1].decode() for value in decided[0][:3]] == [REPLICAS[view % replicas] for view in (1, 2, 3)]
 
 
+@pytest.mark.slow
 def test_one_of_four_may_be_silent() -> None:
     for silent in REPLICAS:
         cluster = Cluster(QUICK, faulty=[silent])
@@ -79,6 +81,7 @@ def test_idle_replicas_are_silent_once_everything_is_decided() -> None:
     assert any(value.startswith(b"b.") for value in cluster.decided()[0][len(values) :])
 
 
+@pytest.mark.slow
 def test_all_decide_although_one_is_silent_and_whoever_decides_first_is_idle() -> None:
     for silent, wanted in product(REPLICAS, range(1, 9)):
         cluster = Cluster(QUICK, faulty=[silent])
@@ -201,6 +204,7 @@ def test_an_unneeded_entry_certificate_is_ignored() -> None:
     assert core.position.view == 2
 
 
+@pytest.mark.slow
 def test_a_lagging_replica_catches_up() -> None:
     cluster = Cluster(QUICK)
     cluster.passes = lambda packet: "d" not in (packet.source, packet.dest)

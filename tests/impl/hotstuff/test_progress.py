@@ -28,6 +28,7 @@ def fetches(effects: Any) -> list[str]:
     return [send.dests[0] for send in effects.send if isinstance(getattr(send.message, "content", None), Fetch)]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("faulty", "abcd")
 def test_a_replica_that_times_out_of_every_view_at_once_does_not_stop_the_others(faulty: str) -> None:
     cluster = Cluster(QUICK, faulty=faulty)
@@ -86,6 +87,7 @@ def test_a_missing_block_is_still_fetched_after_a_restart() -> None:
     assert restarted.position.high.vote == vote_for(ONE)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("make_core", [HotStuffCore, BasicHotStuffCore])
 @pytest.mark.parametrize("views", [(3, 3, 2), (2, 3, 2), (2, 3, 4), (4, 3, 2)])
 def test_a_certified_block_that_nobody_has_kept_does_not_stop_the_votes(views: tuple[int, ...], make_core: Any) -> None:
@@ -147,6 +149,7 @@ def heights_gained(cluster: Cluster, ticks: int) -> int:
     return min(map(len, cluster.decided())) - before
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("make_core", [HotStuffCore, BasicHotStuffCore])
 @pytest.mark.parametrize("down", "abcd")
 def test_a_leader_that_is_down_is_skipped_without_a_timeout(down: str, make_core: Any) -> None:
@@ -155,6 +158,7 @@ def test_a_leader_that_is_down_is_skipped_without_a_timeout(down: str, make_core
     assert heights_gained(cluster, 18) == 18
 
 
+@pytest.mark.full(only=["True-ab", "True-ad"])
 @pytest.mark.parametrize("link", ["ab", "ac", "ad"])
 @pytest.mark.parametrize("is_one_way", [False, True])
 def test_a_broken_link_stops_costing_timeouts(link: str, is_one_way: bool) -> None:
@@ -183,6 +187,7 @@ def test_a_leader_that_comes_back_leads_again() -> None:
     assert {value[:1] for value in cluster.decided()[0][-4:]} == {b"a", b"b", b"c", b"d"}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("make_core", [HotStuffCore, BasicHotStuffCore])
 @pytest.mark.parametrize("away", "abcd")
 def test_heartbeats_let_a_replica_catch_up_with_an_idle_cluster(away: str, make_core: Any) -> None:
@@ -202,6 +207,7 @@ def test_heartbeats_let_a_replica_catch_up_with_an_idle_cluster(away: str, make_
     assert [dict(core.refusals) for core in cluster.cores.values()] == refusals
 
 
+@pytest.mark.full(only=["b--", "cc-"])
 @pytest.mark.parametrize("suspects", ["b--", "bca", "-a-", "bab", "cc-"])
 def test_replicas_that_are_wrong_about_who_is_down_still_decide(suspects: str) -> None:
     """d is down, so every vote is needed. a, b and c each keep suspecting the replica at their place in `suspects`."""

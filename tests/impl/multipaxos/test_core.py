@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 from dataclasses import fields
 
+import pytest
 from comitia.impl.multipaxos import DurableState, MultiPaxosCore
 from comitia.impl.multipaxos.messages import (
     MESSAGE_TYPES,
@@ -152,6 +153,7 @@ INPUTS = st.one_of(
 )
 
 
+@pytest.mark.slow
 @given(st.lists(st.lists(INPUTS, max_size=8), max_size=12))
 def test_no_input_raises_or_takes_a_promise_back(batches: list[list[object]]) -> None:
     one = core()

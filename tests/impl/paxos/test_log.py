@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import comitia
+import pytest
 from comitia.impl.paxos import PROTOCOL, PaxosLog
 from comitia.impl.paxos.log import MAX_ANSWER_VALUES
 from comitia.impl.paxos.messages import Choices, Chosen, Prepare
@@ -66,6 +67,7 @@ def test_a_command_that_loses_its_slot_gets_the_next():
     assert cluster.done == [("a", 3), ("b", 1), ("b", 2)]
 
 
+@pytest.mark.slow
 def test_a_server_that_lags_catches_up():
     cluster = Cluster()
     cluster.partition("c")
@@ -76,6 +78,7 @@ def test_a_server_that_lags_catches_up():
     assert cluster.applied["c"] == cluster.applied["a"]
 
 
+@pytest.mark.full
 def test_a_server_that_lags_far_gets_the_state():
     cluster = Cluster()
     cluster.partition("c")
@@ -113,6 +116,7 @@ servers = st.sampled_from(["a", "b", "c", "d", 1])
 values = st.sampled_from([b"", b"x", b"y" * 40, "x", None, (b"x", 1), (b"x", b"y")])
 
 
+@pytest.mark.slow
 @settings(deadline=None, derandomize=True)
 @given(st.data())
 def test_no_message_raises(data):

@@ -23,6 +23,7 @@ def counted(cluster: Cluster, kind: type) -> int:
     return sum(type(packet.content) is kind for packet in cluster.sent)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("scheme", Scheme)
 @pytest.mark.parametrize("replicas", [1, 2, 4, 5, 7])
 def test_a_request_is_executed_once_by_all_and_answered(replicas: int, scheme: Scheme) -> None:

@@ -32,6 +32,7 @@ def assert_converges(cluster, executed):
     assert all(core.is_active and core.executed == executed for core in cores)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("restarts", [False, True])
 def test_replicas_follow_one_that_has_already_asked_for_the_next_view(restarts: bool) -> None:
     cluster = Cluster()
@@ -174,6 +175,7 @@ def test_a_single_replica_that_restarts_executes_its_log_without_a_view_change()
     assert (cluster.cores["r1"].view, cluster.cores["r1"].executed) == (0, 1)
 
 
+@pytest.mark.slow
 def test_a_primary_cannot_hide_an_ignored_client_behind_state_transfers() -> None:
     cluster = Cluster(make_config(checkpoint_interval=4, window=8, request_timeout_ticks=20))
     primary, backups = cluster.cores["r1"], ("r2", "r3", "r4")
@@ -194,6 +196,7 @@ def test_a_primary_cannot_hide_an_ignored_client_behind_state_transfers() -> Non
     assert len(cluster.results["c1"]) == 1
 
 
+@pytest.mark.slow
 def test_a_batch_that_one_replica_has_prepared_survives_many_failed_views() -> None:
     cluster = Cluster()
 
@@ -250,6 +253,7 @@ def send_hastily(cluster: Cluster, clients: tuple[str, ...], dests: tuple[str, .
         cluster.tick()
 
 
+@pytest.mark.full(but=["clients0-dests1", "clients0-dests2"])
 @pytest.mark.parametrize("dests", [("r1", "r2", "r3", "r4"), ("r1",), ("r3", "r4")])
 @pytest.mark.parametrize("clients", [("c1",), ("c1", "c2")])
 def test_clients_that_do_not_wait_for_answers_depose_no_correct_primary(clients: tuple, dests: tuple) -> None:
@@ -259,6 +263,7 @@ def test_clients_that_do_not_wait_for_answers_depose_no_correct_primary(clients:
     assert all(cluster.cores["r2"].clients.last(client).timestamp > 40 for client in clients)
 
 
+@pytest.mark.slow
 def test_a_primary_cannot_ignore_a_client_that_does_not_wait_for_answers() -> None:
     cluster = Cluster()
     cluster.passes = lambda packet: (packet.dest, getattr(packet.message, "sender", None)) != ("r1", "c1")

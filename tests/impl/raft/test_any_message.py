@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import Any
 
+import pytest
 from comitia.impl.raft import (
     AppendRequest,
     AppendResponse,
@@ -28,6 +29,8 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from ...sampling import sample_size
+
+pytestmark = pytest.mark.slow
 
 TICKS = 4
 CONFIG = Config.service(heartbeat_ticks=1, election_ticks=TICKS, lease_ticks=2)

@@ -115,6 +115,7 @@ def validate_by_name(cluster, folder):
     return comitia.validate(path, spec="raft/RaftExtended")
 
 
+@pytest.mark.full(but=["Tracer"])
 @pytest.mark.parametrize("tracer", [Tracer, IncarnationTracer])
 def test_a_vote_between_two_lost_servers_does_not_count(tracer, tmp_path):
     cluster = Cluster("abcde", tracer)
@@ -124,7 +125,7 @@ def test_a_vote_between_two_lost_servers_does_not_count(tracer, tmp_path):
     assert result.verdict == "conforms", result.report
 
 
-@pytest.mark.pinned
+@pytest.mark.slow
 @pytest.mark.parametrize(("tracer", "reason"), [(Tracer, "ElectionSafety"), (IncarnationTracer, "HandleVoteResponse")])
 def test_the_trace_of_a_core_that_compares_only_names_is_refused(monkeypatch, tracer, reason, tmp_path):
     monkeypatch.setattr(RaftCore, "_fits_incarnations", lambda core, message: True)
@@ -136,7 +137,7 @@ def test_the_trace_of_a_core_that_compares_only_names_is_refused(monkeypatch, tr
     assert reason in result.report
 
 
-@pytest.mark.pinned
+@pytest.mark.slow
 def test_the_trace_of_a_lone_voter_that_leads_before_it_saves_is_refused(monkeypatch, tmp_path):
     assert Cluster("a").validate()
     campaign = RaftCore._start_election
@@ -149,7 +150,7 @@ def test_the_trace_of_a_lone_voter_that_leads_before_it_saves_is_refused(monkeyp
     assert validate_by_name(cluster, tmp_path).verdict == "conforms"
 
 
-@pytest.mark.pinned
+@pytest.mark.slow
 def test_only_a_trace_without_incarnations_may_replace_a_server_by_name(tmp_path):
     cluster = Cluster("abc", Tracer)
     cluster.join("c")
@@ -193,6 +194,7 @@ def test_a_server_whose_storage_omits_the_admission_finds_its_incarnation_in_the
     cluster.assert_all_serve()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("omitted", [{}, {"joined_at": None}])
 def test_a_late_request_of_a_lost_server_does_not_displace_its_successor(omitted):
     cluster = Cluster("abc")
@@ -310,6 +312,7 @@ def disturb(cluster, seed, steps=60):
                 cluster.wait(cluster.names, passes, ticks=6)
 
 
+@pytest.mark.full
 @pytest.mark.sampled(3)
 @pytest.mark.parametrize("seed", range(5))
 @pytest.mark.parametrize("tracer", [Tracer, IncarnationTracer])

@@ -59,6 +59,7 @@ class Cluster(comitia.Cluster):
         self.run(12)
 
 
+@pytest.mark.full(but=["False"])
 @pytest.mark.parametrize("has_nonces", [True, False])
 def test_a_returning_founder_does_not_lead_by_an_old_membership_even_after_a_restart(has_nonces):
     cluster = Cluster("a", has_nonces)
@@ -79,6 +80,7 @@ def test_a_returning_founder_does_not_lead_by_an_old_membership_even_after_a_res
     assert cluster.leaders == ["a"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("has_nonces", "is_admitted"), [(True, False), (True, True), (False, True)])
 def test_a_member_that_has_missed_the_removal_does_not_count_the_new_server(has_nonces, is_admitted):
     cluster = Cluster("abc", has_nonces)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import pytest
 from comitia.impl.raft import DurableState, Entry, Persist
 from comitia.impl.raft.log import Log
 from hypothesis import given, settings
@@ -18,6 +19,7 @@ CHANGES = st.lists(
 )
 
 
+@pytest.mark.slow
 @settings(deadline=None)
 @given(st.integers(0, 4), CHANGES)
 def test_what_is_taken_and_persisted_yields_the_log(restored: int, changes: list[tuple[str, int]]) -> None:

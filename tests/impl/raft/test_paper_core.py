@@ -40,7 +40,7 @@ def ticks_until_it_sends(core):
     return next(ticks for ticks in range(1, 100) if core.tick().send)
 
 
-@pytest.mark.pinned
+@pytest.mark.slow
 @pytest.mark.parametrize("mix", MIXES)
 def test_its_runs_conform(mix):
     run = simulate(0, mix, make_core=PaperRaft)
@@ -48,7 +48,7 @@ def test_its_runs_conform(mix):
     assert comitia.validate(run.recorder, "raft")
 
 
-@pytest.mark.pinned
+@pytest.mark.slow
 def test_it_works_in_one_cluster_with_the_full_core():
     def make_core(name, *arguments):
         return (PaperRaft if name == "n1" else RaftCore)(name, *arguments)

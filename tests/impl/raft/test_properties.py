@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import TypeAlias
 
+import pytest
 from comitia.impl.raft import (
     AppendRequest,
     AppendResponse,
@@ -21,6 +22,8 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from ...sampling import sample_size
+
+pytestmark = pytest.mark.slow
 
 Step: TypeAlias = tuple[str, object]
 

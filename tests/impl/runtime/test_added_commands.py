@@ -12,6 +12,8 @@ from comitia.impl.runtime.errors import WrongCode
 from .deployment import PATIENCE_SECONDS, deployed
 from .support import run
 
+pytestmark = pytest.mark.slow
+
 APP = """
 import logging
 from dataclasses import dataclass, field
@@ -94,24 +96,26 @@ async def pay_crash_and_edit(folder, top, members, fee="fee()"):
             await cluster.stop()
 
 
+@pytest.mark.full(but=["the name of a list's method"])
 @pytest.mark.parametrize(("top", "members"), HARMLESS.values(), ids=HARMLESS)
 def test_a_command_may_be_added_after_a_crash(tmp_path, top, members):
     run(lambda: pay_crash_and_edit(tmp_path, top, members))
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize("name", HARMFUL)
 def test_an_added_command_hides_no_other_edit(tmp_path, name):
     with pytest.raises(WrongCode, match=f"the code has changed .*{name}"):
         run(lambda: pay_crash_and_edit(tmp_path, HARMFUL[name], REFUND + "pass"))
 
 
+@pytest.mark.full(but=["getattr(self, 'charge', fee)()"])
 @pytest.mark.parametrize("fee", ["getattr(self, 'charge', fee)()", "(hasattr(self, 'charge') and self.charge())"])
 def test_an_added_command_hides_no_method_that_an_earlier_one_looks_for(tmp_path, fee):
     with pytest.raises(WrongCode, match=r"the code has changed .*charge"):
         run(lambda: pay_crash_and_edit(tmp_path, "", f"def charge(self): return 7\n    {REFUND}pass", fee))
 
 
+@pytest.mark.full(only=["(len(self.__dict__) - 1)"])
 @pytest.mark.parametrize("fee", ["hasattr(self, 'limit')", "(len(vars(self)) - 1)", "(len(self.__dict__) - 1)"])
 def test_an_added_command_hides_no_attribute_that_an_earlier_one_may_read(tmp_path, fee):
     with pytest.raises(WrongCode, match=r"the code has changed .*limit"):

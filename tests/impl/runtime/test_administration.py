@@ -35,6 +35,8 @@ from comitia.impl.runtime.storage.metadata import Metadata, Origin
 from .deployment import PATIENCE_SECONDS, deployed
 from .support import run, until
 
+pytestmark = pytest.mark.slow
+
 
 class Words:
     """A set of words, whose commands commute. A word that is applied twice is stored twice."""
@@ -117,7 +119,7 @@ async def replace_n2_among_fixed_members(cluster):
     await cluster.start("n2")
 
 
-@pytest.mark.pinned("tendermint")
+@pytest.mark.full(but=["tendermint"])
 @pytest.mark.parametrize("protocol", PROTOCOLS)
 def test_a_member_is_replaced_under_load_and_no_write_is_lost(tmp_path, protocol):
     async def main():
@@ -139,7 +141,7 @@ def test_a_member_is_replaced_under_load_and_no_write_is_lost(tmp_path, protocol
     run(main)
 
 
-@pytest.mark.pinned("raft", "pbft", "multipaxos")
+@pytest.mark.full(but=["raft", "pbft", "epaxos", "multipaxos"])
 @pytest.mark.parametrize("protocol", PROTOCOLS)
 def test_one_folder_recovers_a_cluster_and_the_old_members_are_fenced(tmp_path, protocol):
     async def main():
@@ -190,6 +192,7 @@ def test_one_folder_recovers_a_cluster_and_the_old_members_are_fenced(tmp_path, 
     run(main)
 
 
+@pytest.mark.full(but=["multipaxos"])
 @pytest.mark.parametrize("protocol", ["raft", "multipaxos", "zab", "pbft"])
 def test_a_leader_hands_over_while_it_still_runs(tmp_path, protocol):
     async def main():
@@ -211,6 +214,7 @@ def test_a_leader_hands_over_while_it_still_runs(tmp_path, protocol):
     run(main)
 
 
+@pytest.mark.full
 def test_a_backup_is_restored_as_an_independent_cluster_or_in_place(tmp_path):
     async def main():
         async with deployed(tmp_path / "old", "raft", size=1, machine=Words) as cluster:
@@ -268,6 +272,7 @@ def test_every_damaged_or_incomplete_backup_is_refused(tmp_path):
                 read_backup(path)
 
 
+@pytest.mark.full
 def test_a_seal_needs_the_members_key_lasts_over_a_restart_and_can_be_cancelled(tmp_path):
     async def main():
         async with deployed(tmp_path, "pbft", machine=Words) as cluster:
@@ -380,6 +385,7 @@ def test_a_record_of_an_unknown_format_is_refused(tmp_path, protocol):
     run(main)
 
 
+@pytest.mark.full
 def test_adding_a_member_that_is_down_does_not_blame_the_leader(tmp_path):
     async def main():
         async with deployed(tmp_path, "raft") as cluster, open_client(cluster.file, timeout=PATIENCE_SECONDS) as client:

@@ -22,6 +22,8 @@ from comitia.impl.runtime.network.requests import Kind
 
 from .support import Counter
 
+pytestmark = pytest.mark.slow
+
 NAMES = ("n1", "n2", "n3", "n4")
 FORMAT_1 = Path(__file__).parents[2] / "testdata" / "members"
 """The checkpoint and records of each member, as release 0.2.0 wrote them for three commands that each add 1."""
@@ -89,6 +91,7 @@ def protocol(request, monkeypatch):
     return request.param
 
 
+@pytest.mark.full(but=["tendermint"])
 def test_a_member_restarts_from_a_transferred_snapshot_and_the_trace_conforms(tmp_path, protocol):
     members = Members(protocol, tmp_path, is_traced=True)
     members.add_until(1)

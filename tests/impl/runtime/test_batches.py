@@ -1,5 +1,6 @@
 """Several commands in one entry of the Raft log."""
 
+import pytest
 from comitia.impl.raft import Config
 from comitia.impl.runtime.members.batches import (
     MAX_BATCH_BYTES,
@@ -16,6 +17,8 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from .support import Counter
+
+pytestmark = pytest.mark.slow
 
 ENVELOPES = [NEW_SESSION, *(envelope(1, 1, 0, bytes(size)) for size in (0, 3000, MAX_BATCH_BYTES))]
 

@@ -44,6 +44,8 @@ from msgspec.msgpack import decode, encode
 from .deployment import PATIENCE_SECONDS, deployed
 from .support import run, until
 
+pytestmark = pytest.mark.slow
+
 
 @dataclass
 class Account:
@@ -151,6 +153,7 @@ def test_an_edited_replay_must_keep_the_order_of_a_dictionary(tmp_path):
     run(main)
 
 
+@pytest.mark.full
 def test_a_version_waits_for_equal_builds(tmp_path):
     async def main():
         async with deployed(tmp_path, "raft", machine=Account) as cluster:
@@ -168,6 +171,7 @@ def test_a_version_waits_for_equal_builds(tmp_path):
     run(main)
 
 
+@pytest.mark.full
 def test_a_version_that_fails_its_trial_gets_no_vote(tmp_path):
     async def main():
         async with deployed(tmp_path, "raft", size=1, machine=Account) as cluster:
@@ -180,7 +184,7 @@ def test_a_version_that_fails_its_trial_gets_no_vote(tmp_path):
     run(main)
 
 
-@pytest.mark.pinned("raft")
+@pytest.mark.full(but=["raft"])
 @pytest.mark.parametrize("protocol", ["raft", "pbft"])
 def test_a_failed_switch_stays_failed_for_every_later_program(tmp_path, protocol, monkeypatch):
     monkeypatch.setattr(Service, "try_version", lambda *_: None)
@@ -230,6 +234,7 @@ def test_a_backup_needs_its_class_and_version(tmp_path):
     run(main)
 
 
+@pytest.mark.full(but=["False-False"])
 @pytest.mark.parametrize("is_large", [False, True])
 @pytest.mark.parametrize("is_busy", [False, True])
 @pytest.mark.usefixtures("same_text")
@@ -272,7 +277,6 @@ def test_members_with_different_periods_share_the_longer_one(monkeypatch):
     assert 4 < len(taken[8]) < len(taken[2]) and set(taken[8]) < set(taken[2])
 
 
-@pytest.mark.pinned
 @pytest.mark.usefixtures("same_text")
 def test_a_wrong_replay_outvotes_nobody(tmp_path, monkeypatch):
     """Two members of three are started with an undeclared edit, and never get to the end of their replay."""
@@ -293,6 +297,7 @@ def test_a_wrong_replay_outvotes_nobody(tmp_path, monkeypatch):
     run(main)
 
 
+@pytest.mark.full(but=["tendermint"])
 @pytest.mark.parametrize("protocol", ["raft", "zab", "tendermint"])
 def test_the_status_says_when_the_previous_version_may_go(tmp_path, monkeypatch, protocol):
     alone = version(2)(type("Fee", (Fee,), {}))
@@ -357,6 +362,7 @@ def test_a_lookup_in_a_defaultdict_is_no_difference_between_members():
     assert service.digest() != before
 
 
+@pytest.mark.full
 def test_the_helper_passes_no_state_that_it_cannot_vouch_for():
     with pytest.raises(AssertionError, match="cannot compare the attribute jobs"), check_determinism(Loose) as trial:
         trial.service.add("a", 2)
@@ -366,6 +372,7 @@ def test_the_helper_passes_no_state_that_it_cannot_vouch_for():
         trial.service.add("b")
 
 
+@pytest.mark.full(but=["tendermint", "epaxos", "paxos"])
 @pytest.mark.parametrize("protocol", [name for name in PROTOCOLS if name != "pbft"])
 def test_after_a_clean_stop_other_code_replays_nothing(tmp_path, protocol):
     async def main():
@@ -377,7 +384,6 @@ def test_after_a_clean_stop_other_code_replays_nothing(tmp_path, protocol):
     run(main)
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize("is_edited", [False, True])
 @pytest.mark.parametrize("files_of_comitia", [[], [1234]])
 def test_a_crashed_folder_of_release_0_4_0_needs_its_files(tmp_path, is_edited, files_of_comitia):
@@ -398,6 +404,7 @@ def test_a_crashed_folder_of_release_0_4_0_needs_its_files(tmp_path, is_edited, 
     run(main)
 
 
+@pytest.mark.full
 def test_a_large_pbft_state_needs_no_previous_version_after_its_next_checkpoint(tmp_path):
     alone = version(2)(type("Fee", (Fee,), {}))
 
@@ -485,6 +492,7 @@ class Drawing(Raffle):
         self.winner = "".join(self.names)
 
 
+@pytest.mark.full
 def test_the_helper_finds_a_command_that_is_not_deterministic(monkeypatch):
     monkeypatch.setattr(determinism, "HASH_SEEDS", ("1", "2"))
     with check_determinism(Drawing) as trial:
@@ -506,6 +514,7 @@ class Words:
         return {word: len(word) for word in set(text.split())}
 
 
+@pytest.mark.full
 def test_the_helper_finds_a_result_in_the_order_of_a_small_set():
     with pytest.raises(AssertionError, match="differs in the result"), check_determinism(Words) as trial:
         trial.service.count("a b")

@@ -34,6 +34,8 @@ from hypothesis import strategies as st
 
 from .support import Counter, run, until
 
+pytestmark = pytest.mark.slow
+
 encode, decode = PBFT_CODEC.encode, PBFT_CODEC.decode
 
 
@@ -66,7 +68,7 @@ async def cluster(protocol, folder, stopped=()):
             await replica.close()
 
 
-@pytest.mark.pinned("hotstuff")
+@pytest.mark.full(but=["hotstuff"])
 def test_commands_and_restarts(tmp_path, protocol):
     async def main():
         async with cluster(protocol, tmp_path) as (file, replicas):
@@ -91,6 +93,7 @@ def test_the_order_of_names_in_the_file_means_nothing():
     assert service_config(("n1", "n2"), ("a", "b")) == service_config(("n2", "n1"), ("b", "a"))
 
 
+@pytest.mark.full(but=["tendermint"])
 def test_no_client_stops_the_replicas(tmp_path, protocol):
     async def main():
         async with cluster(protocol, tmp_path) as (file, _):
@@ -110,6 +113,7 @@ def test_no_client_stops_the_replicas(tmp_path, protocol):
     run(main)
 
 
+@pytest.mark.full
 def test_without_a_quorum_the_outcome_is_unknown(tmp_path, protocol):
     async def main():
         async with cluster(protocol, tmp_path, stopped=("n1", "n2")) as (file, _):

@@ -28,6 +28,8 @@ from cryptography import x509
 from .deployment import PATIENCE_SECONDS, Deployment
 from .support import Counter, run
 
+pytestmark = pytest.mark.slow
+
 REMOTE = {"n1": "192.0.2.1:7000", "n2": "192.0.2.2:7000"}
 
 
@@ -46,7 +48,6 @@ def share(folder, name, *files):
     return shutil.copy(folder / "cluster.json", folder / name)
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize("address", ["0.0.0.0:7000", "[::]:7000", "192.0.2.1:7000"])
 def test_a_member_without_tls_refuses_before_it_binds_or_writes(tmp_path, address):
     replica = Replica("n1", {"n1": "127.0.0.1:7000"}, Counter(), tmp_path / "n1", listen=address)
@@ -75,7 +76,6 @@ def test_a_cluster_beyond_loopback_gets_private_certificates(tmp_path):
     assert modes == {"authority.pem": 0o644, **dict.fromkeys(private, 0o600)}
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize("protocol", ["raft", "pbft"])
 def test_only_the_operator_administers_and_a_stranger_gets_nothing(tmp_path, protocol):
     async def main():

@@ -19,6 +19,8 @@ from comitia.impl.runtime.storage.interface import Recovered
 from .memory_storage import MemoryStorage
 from .support import run
 
+pytestmark = pytest.mark.slow
+
 COMPACT_BYTES = 100
 
 
@@ -89,7 +91,6 @@ def test_a_checkpoint_replaces_only_the_records_before_it_and_only_once_the_memb
     run(main)
 
 
-@pytest.mark.pinned
 def test_the_storage_has_the_last_checkpoint_and_all_later_records_after_any_rounds_and_restarts():
     random = Random(0)
 
@@ -136,7 +137,6 @@ def test_a_whole_checkpoint_supersedes_the_log_and_a_checkpoint_under_way():
     run(main)
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize("place", ["background checkpoint", "whole checkpoint", "record"])
 def test_the_file_of_a_large_state_exists_before_the_storage_gets_its_reference(tmp_path, monkeypatch, place):
     for name in ("fsync", "fdatasync"):
@@ -245,7 +245,6 @@ def test_a_stop_writes_a_last_checkpoint_if_the_member_needs_one(is_needed, stor
     run(main)
 
 
-@pytest.mark.pinned
 def test_each_round_of_a_stop_is_durable_before_its_answers_and_before_files_are_deleted():
     async def main():
         steps = Steps()

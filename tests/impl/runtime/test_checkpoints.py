@@ -15,6 +15,8 @@ from comitia.impl.runtime.snapshots.files import StateFiles
 from .deployment import deployed
 from .support import Counter, run, until
 
+pytestmark = pytest.mark.slow
+
 encode = msgspec.msgpack.encode
 
 
@@ -33,6 +35,7 @@ def small_files(monkeypatch):
     monkeypatch.setattr(guarded_machine, "StateFiles", lambda folder, _threshold: StateFiles(folder, 1000))
 
 
+@pytest.mark.full
 def test_a_log_of_reads_is_compacted(tmp_path):
     async def main():
         async with deployed(tmp_path, "paxos", compact_bytes=1000) as cluster:
@@ -43,7 +46,7 @@ def test_a_log_of_reads_is_compacted(tmp_path):
     run(main)
 
 
-@pytest.mark.pinned("zab")
+@pytest.mark.full(but=["zab"])
 @pytest.mark.parametrize("protocol", ["raft", "multipaxos", "zab", "paxos", "epaxos"])
 @pytest.mark.usefixtures("small_files")
 def test_commands_during_a_save_are_served_and_kept(tmp_path, protocol):
@@ -87,6 +90,7 @@ def test_commands_during_a_save_are_served_and_kept(tmp_path, protocol):
     run(main)
 
 
+@pytest.mark.full
 @pytest.mark.usefixtures("small_files")
 def test_pbft_saves_a_large_state_rarely_and_transfers_its_increments(tmp_path, monkeypatch):
     make_config = byzantine.service_config
@@ -138,6 +142,7 @@ class Notes:
         self.count += 1
 
 
+@pytest.mark.full(but=["raft"])
 @pytest.mark.parametrize("protocol", ["raft", "pbft"])
 def test_a_folder_is_refused_to_another_class_but_not_to_a_renamed_one(tmp_path, monkeypatch, protocol):
     members = {name: vars(Counter)[name] for name in ("__init__", "apply", "read", "save", "load")}

@@ -40,6 +40,8 @@ from comitia.impl.runtime.processes import Processes, free_addresses
 from .deployment import PATIENCE_SECONDS, deployed
 from .support import run, until
 
+pytestmark = pytest.mark.slow
+
 TOKYO = datetime(2027, 3, 1, 0, 30, tzinfo=timezone(timedelta(hours=9)))
 
 
@@ -229,6 +231,7 @@ async def add(cluster, name):
         return await board.add(name)
 
 
+@pytest.mark.full
 def test_a_restart_keeps_the_first_state_and_an_exit_fails_only_its_command(tmp_path):
     async def main():
         async with deployed(tmp_path, "raft", size=1, machine=partial(Board, 2)) as cluster:
@@ -260,6 +263,7 @@ def test_members_with_different_first_states_refuse_each_other(tmp_path, caplog)
     run(main)
 
 
+@pytest.mark.full(but=["pbft", "epaxos"])
 @pytest.mark.parametrize("protocol", PROTOCOLS)
 def test_a_backup_has_the_index_and_the_store_beside_the_class(tmp_path, protocol):
     async def main():
@@ -304,6 +308,7 @@ class Archive:
 """
 
 
+@pytest.mark.full
 def test_a_save_that_outlasts_all_timeouts_causes_no_election(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     (tmp_path / "archive.py").write_text(SLOW_MODULE, encoding="utf-8")

@@ -19,6 +19,8 @@ from comitia.impl.runtime.table import Table
 from .deployment import deployed
 from .support import run
 
+pytestmark = pytest.mark.slow
+
 encode, decode = msgspec.msgpack.encode, msgspec.msgpack.decode
 FORKING = """
 import asyncio, os, sys
@@ -36,7 +38,6 @@ asyncio.run(store.put("after", ""))
 """
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize("protocol", ["raft", "pbft"])
 def test_forked_workers_lose_no_write(tmp_path, protocol):
     async def main():
@@ -49,6 +50,7 @@ def test_forked_workers_lose_no_write(tmp_path, protocol):
     run(main)
 
 
+@pytest.mark.full(but=["pbft"])
 @pytest.mark.parametrize("protocol", ["raft", "pbft"])
 def test_a_renewal_passes_a_backlog_and_close_ends_a_watch(tmp_path, protocol):
     async def main():

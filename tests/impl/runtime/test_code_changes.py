@@ -27,6 +27,8 @@ from comitia.impl.runtime.processes import free_addresses
 from .deployment import PATIENCE_SECONDS, deployed
 from .support import run, until
 
+pytestmark = pytest.mark.slow
+
 ENTRY = """
 from dataclasses import dataclass
 @dataclass
@@ -186,7 +188,6 @@ async def place_orders(cluster, kind, count):
         return [await service.order("a", 2) for _ in range(count)]
 
 
-@pytest.mark.pinned
 def test_changed_commands_are_refused_and_leave_the_folder_intact(tmp_path, shop):
     async def main():
         async with deployed(tmp_path / "site", "raft", size=1, machine=shop()) as cluster:
@@ -238,6 +239,7 @@ def test_changed_commands_are_refused_and_leave_the_folder_intact(tmp_path, shop
     run(main)
 
 
+@pytest.mark.full(but=["pbft"])
 @pytest.mark.parametrize("protocol", PROTOCOLS)
 def test_a_wrong_call_stops_no_member_and_new_commands_start_from_a_backup(tmp_path, shop, protocol):
     edits = RENAMED_PARAMETER | {"110": "120"}
@@ -277,6 +279,7 @@ def test_a_damaged_note_does_not_prevent_recovery_and_a_released_folder_is_refus
     run(main)
 
 
+@pytest.mark.full
 def test_an_empty_member_with_other_commands_gets_no_log(tmp_path, shop, caplog):
     async def main():
         async with deployed(tmp_path / "site", "raft", machine=shop(), started=("n1", "n2"), waits=False) as cluster:
@@ -310,6 +313,7 @@ def prices(replica):
     return [order.price.cents for order in replica.machine.orders]
 
 
+@pytest.mark.full
 @pytest.mark.parametrize("protocol", ["raft", "pbft"])
 def test_a_version_takes_effect_once_every_member_has_it(tmp_path, shop, protocol):
     async def main():
@@ -336,6 +340,7 @@ def test_a_version_takes_effect_once_every_member_has_it(tmp_path, shop, protoco
     run(main)
 
 
+@pytest.mark.full
 def test_a_joining_member_replays_each_version_and_the_previous_one_can_be_dropped(tmp_path, shop):
     async def main():
         async with deployed(tmp_path / "site", "raft", size=1, machine=shop()) as cluster:
@@ -427,6 +432,7 @@ def test_a_signing_client_cannot_switch_the_version(tmp_path, shop):
     run(main)
 
 
+@pytest.mark.full(but=["pbft"])
 @pytest.mark.parametrize("protocol", ["pbft", "tendermint"])
 def test_a_logged_query_changes_only_with_a_version(tmp_path, shop, protocol):
     edits = {"count(self) -> int:\n        return ": "count(self) -> int:\n        return -"}
@@ -448,6 +454,7 @@ def test_a_logged_query_changes_only_with_a_version(tmp_path, shop, protocol):
     run(main)
 
 
+@pytest.mark.full
 def test_a_restart_just_after_a_switch_still_writes_its_checkpoint(tmp_path, shop, monkeypatch):
     async def main():
         async with deployed(tmp_path / "site", "raft", size=1, machine=shop()) as cluster:
@@ -556,6 +563,7 @@ def test_unknown_fields_are_found_at_any_depth(annotation, known, unknown):
         kind.refuse_unknown_fields(kind.decode(unknown), unknown)
 
 
+@pytest.mark.full
 @pytest.mark.parametrize(
     "edits",
     [
@@ -596,7 +604,6 @@ def test_byzantine_members_need_a_version_for_a_new_attribute(tmp_path, shop):
     run(main)
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize("gap", ["the last second", "a large state"])
 def test_edited_code_does_not_replay_what_a_crash_has_left_unrecorded(tmp_path, shop, monkeypatch, gap):
     if gap == "a large state":

@@ -20,6 +20,8 @@ from comitia.impl.runtime.storage.interface import Recovered
 
 from .support import run, until
 
+pytestmark = pytest.mark.slow
+
 EPAXOS = find_protocol("epaxos")
 NODES = {"n1": "n1:1", "n2": "n2:1", "n3": "n3:1"}
 ALL_KEYS = msgspec.msgpack.encode(Command(Operation.KEYS, "", limit=9))
@@ -97,7 +99,6 @@ def test_only_a_query_of_several_keys_goes_through_the_log():
         assert cluster.members["n3"].status()["applied"] == applied
 
 
-@pytest.mark.pinned
 def test_the_state_of_a_clean_stop_has_no_barrier_that_the_log_lacks(monkeypatch):
     monkeypatch.setitem(EPaxosCore.__init__.__kwdefaults__, "barrier_commands", 1)
     member = Members(commuting=True).members["n1"]
@@ -125,6 +126,7 @@ def test_a_protocol_that_orders_all_commands_refuses_the_setting(tmp_path):
         open_client(file)
 
 
+@pytest.mark.full
 def test_a_new_cluster_catches_up_by_snapshot_and_keeps_its_setting(tmp_path):
     file = tmp_path / "cluster.json"
     create_cluster(file, "epaxos", dict(zip(NODES, free_addresses(3), strict=True)))

@@ -21,6 +21,8 @@ from .deployment import deployed
 from .memory_storage import MemoryStorage
 from .support import Counter, Service, run, service, until
 
+pytestmark = pytest.mark.slow
+
 
 class Proxy:
     """Forwards to `target`. Its first `silent` connections carry nothing, and each 16 KiB take `delay` seconds."""
@@ -70,6 +72,7 @@ def test_silent_connections_are_replaced(monkeypatch):
     run(main)
 
 
+@pytest.mark.full
 def test_a_large_command_and_its_result_cross_a_slow_link_once(monkeypatch):
     monkeypatch.setattr(handshake, "KEEPALIVE_SECONDS", 0.1)
 

@@ -12,8 +12,10 @@ from comitia.impl.runtime.processes import CLUSTER_FILE, Processes, free_address
 
 from .crashes import SHARED_KEYS, run_crashes
 
+pytestmark = pytest.mark.slow
 
-@pytest.mark.pinned("raft-3")
+
+@pytest.mark.full(but=["raft-3"])
 @pytest.mark.parametrize(("protocol", "members"), [("raft", 3), ("pbft", 4)])
 def test_members_are_killed_under_load(tmp_path, request, protocol, members):
     rounds = request.config.getoption("--crashes")
@@ -26,7 +28,6 @@ def test_members_are_killed_under_load(tmp_path, request, protocol, members):
     assert len(history.own) > 10 * rounds and len(history.shared) == SHARED_KEYS
 
 
-@pytest.mark.pinned
 @pytest.mark.skipif(not hasattr(resource, "prlimit"), reason="the system cannot limit a process that runs")
 def test_a_member_whose_disk_is_full_stops_and_comes_back(tmp_path):
     """The limit on the size of its files stands for the full disk: the system refuses the write."""

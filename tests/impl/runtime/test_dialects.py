@@ -15,6 +15,8 @@ from comitia.impl.runtime.legacy.texts import released_text_of
 from .deployment import PATIENCE_SECONDS, deployed
 from .support import run, until
 
+pytestmark = pytest.mark.slow
+
 SYNTAX = """
 import a.b as c
 from .d import e as f, g
@@ -138,7 +140,6 @@ def digest_for_older_peers(replica):
     return replica._rollout.offer().released_texts
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize("machine", [Ruler, BytesRuler])
 def test_folders_and_members_of_all_dialects_work_together(tmp_path, machine):
     async def add(cluster, total):

@@ -17,6 +17,8 @@ from comitia.impl.runtime.storage.segments import SegmentHeader, encode_batch, e
 
 from .virtual.synced import SyncedFolder
 
+pytestmark = pytest.mark.slow
+
 OLD = {"cluster": "old", "member": "n1"}
 NEW = {"cluster": "new", "member": "n1"}
 
@@ -103,7 +105,6 @@ def test_a_successor_begins_empty_and_keeps_the_old_data_durably(syncs):
             assert b'"old"' in image.get("identity.json", b"")
 
 
-@pytest.mark.pinned
 def test_each_replaced_cluster_keeps_all_its_files_in_an_archive_of_its_own(syncs):
     folder = syncs.folder.path
     # These names all give the same name of a file.
@@ -122,7 +123,6 @@ def test_each_replaced_cluster_keeps_all_its_files_in_an_archive_of_its_own(sync
         assert (folder / name / "state-0").read_text() == cluster
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize("data", [b"", b"#crc32 0 #end\n"])
 def test_data_that_is_empty_or_looks_like_a_mark_is_kept(syncs, data):
     with closing(DiskStorage(syncs.folder.path)) as storage:
@@ -141,7 +141,6 @@ def test_data_that_is_empty_or_looks_like_a_mark_is_kept(syncs, data):
         assert (storage.recover(), storage.read_note("machine")) == (Recovered(data, (data, b"a", data)), data)
 
 
-@pytest.mark.pinned
 def test_a_start_after_a_crash_between_two_files_has_all_records(syncs):
     """The power fails around each sync of a run with several segments and checkpoints."""
     records = [b"%d" % number for number in range(6)]

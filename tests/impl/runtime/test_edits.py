@@ -29,6 +29,8 @@ from msgspec import msgpack
 from .deployment import PATIENCE_SECONDS, deployed
 from .support import Counter, run, until
 
+pytestmark = pytest.mark.slow
+
 FATAL, TORN, UNSAVABLE = -1, -2, -3
 
 
@@ -132,7 +134,7 @@ class Configured(Till):
         self.paid.append(amount - int(os.environ.get("TILL_FEE", "0")))
 
 
-@pytest.mark.pinned("Till-Till-raft")
+@pytest.mark.full(but=["Till-Till-raft"])
 @pytest.mark.parametrize("protocol", ["raft", "zab", "multipaxos"])
 @pytest.mark.parametrize(("first", "edited"), [(Till, ChargingAndClearing), (Configured, Configured)])
 def test_followers_do_not_rewrite_what_only_the_leader_has_applied(tmp_path, monkeypatch, protocol, first, edited):
@@ -158,6 +160,7 @@ def test_followers_do_not_rewrite_what_only_the_leader_has_applied(tmp_path, mon
     run(main)
 
 
+@pytest.mark.full
 def test_a_harmless_edit_needs_only_a_quorum(tmp_path):
     async def main():
         async with deployed(tmp_path, "raft", machine=Till) as cluster:
@@ -168,7 +171,6 @@ def test_a_harmless_edit_needs_only_a_quorum(tmp_path):
     run(main)
 
 
-@pytest.mark.pinned
 def test_a_follower_without_a_forecast_is_held_to_the_state_of_the_leader(tmp_path):
     async def main():
         async with deployed(tmp_path, "raft", size=2, machine=Till) as cluster:
@@ -199,7 +201,6 @@ def test_a_rolling_edit_of_a_query_keeps_serving(tmp_path, caplog):
     run(main)
 
 
-@pytest.mark.pinned
 def test_a_cluster_that_an_earlier_release_has_marked_as_lenient_refuses_mixed_code(tmp_path):
     async def main():
         async with deployed(tmp_path, "raft", machine=Till) as cluster:
@@ -215,7 +216,7 @@ def test_a_cluster_that_an_earlier_release_has_marked_as_lenient_refuses_mixed_c
     run(main)
 
 
-@pytest.mark.pinned("raft")
+@pytest.mark.full(but=["raft"])
 @pytest.mark.parametrize("protocol", PROTOCOLS)
 def test_a_command_may_be_added_although_it_was_called_too_early(tmp_path, protocol):
     async def main():
@@ -238,6 +239,7 @@ def test_a_command_may_be_added_although_it_was_called_too_early(tmp_path, proto
     run(main)
 
 
+@pytest.mark.full(but=["-1-pbft"])
 @pytest.mark.parametrize("protocol", ["raft", "pbft"])
 @pytest.mark.parametrize("amount", [FATAL, TORN])
 def test_a_hotfix_is_checked(tmp_path, monkeypatch, protocol, amount):
@@ -283,7 +285,6 @@ def test_a_class_whose_state_cannot_be_saved_may_be_corrected(tmp_path):
     run(main)
 
 
-@pytest.mark.pinned
 def test_a_clean_stop_does_not_make_up_for_a_crash_before_the_member_has_caught_up(tmp_path, monkeypatch):
     monkeypatch.setattr(Records, "add_if_due", lambda _: None)
 
@@ -308,6 +309,7 @@ class Forgetful(Counter):
         return b"0"
 
 
+@pytest.mark.full(only=["raft", "multipaxos", "zab"])
 @pytest.mark.parametrize("protocol", PROTOCOLS)
 def test_a_clean_stop_keeps_what_save_omits(tmp_path, protocol):
     async def main():
@@ -325,7 +327,7 @@ class Tenfold(Counter):
         return super().apply(command + b"0")
 
 
-@pytest.mark.pinned("raft")
+@pytest.mark.full(but=["raft"])
 @pytest.mark.parametrize("protocol", [name for name in PROTOCOLS if name != "pbft"])
 def test_an_edited_machine_of_bytes_starts_from_its_last_clean_stop(tmp_path, protocol):
     async def main():
@@ -355,7 +357,6 @@ class Timed(Till):
         return bytes(self.paid)
 
 
-@pytest.mark.pinned
 def test_unapplied_calls_need_not_reproduce_what_the_digest_leaves_out(tmp_path):
     async def main():
         async with deployed(tmp_path, "raft", size=2, machine=Timed) as cluster:
@@ -413,7 +414,7 @@ class ChargingPooled(Pooled):
 ChargingPooled.__name__ = Pooled.__name__ = Till.__name__
 
 
-@pytest.mark.pinned("file", "timeout")
+@pytest.mark.full(but=["timeout", "file"])
 @pytest.mark.parametrize("means", ["waiting", "polling", "timeout", "file", "database"])
 def test_an_unapplied_call_that_needs_a_thread_or_file_has_no_forecast(tmp_path, monkeypatch, caplog, means):
     monkeypatch.setenv("TILL_MEANS", means)
@@ -449,7 +450,7 @@ class ChargingAfterConversion(Pooled):
 ChargingAfterConversion.__name__ = Till.__name__
 
 
-@pytest.mark.pinned("start-waiting")
+@pytest.mark.full(but=["start-waiting"])
 @pytest.mark.parametrize("means", ["waiting", "timeout"])
 @pytest.mark.parametrize("then", ["start", "edit", "recover"])
 def test_a_call_that_needs_a_thread_only_after_the_stop_keeps_its_effect(tmp_path, monkeypatch, means, then):
@@ -511,6 +512,7 @@ class Unsteady(Till):
 Unsteady.__name__ = Till.__name__
 
 
+@pytest.mark.full(but=["1"])
 @pytest.mark.parametrize("size", [1, 2])
 def test_a_class_that_is_not_deterministic_keeps_its_state(tmp_path, size):
     async def main():
@@ -527,7 +529,6 @@ def test_a_class_that_is_not_deterministic_keeps_its_state(tmp_path, size):
     run(main)
 
 
-@pytest.mark.pinned
 def test_recovery_does_not_choose_between_different_saved_states(tmp_path):
     async def main():
         async with deployed(tmp_path, "raft", size=2, machine=Unsteady) as cluster:
@@ -569,7 +570,7 @@ class Numbered(Till):
         self.paid.append(next(NUMBERS))
 
 
-@pytest.mark.pinned("raft", "pbft")
+@pytest.mark.full(but=["raft", "pbft", "paxos"])
 @pytest.mark.parametrize("protocol", PROTOCOLS)
 def test_a_counter_in_a_module_outlasts_stops_and_crashes(tmp_path, monkeypatch, protocol):
     async def main():
@@ -601,7 +602,7 @@ class Renamed(Rated):
     pass
 
 
-@pytest.mark.pinned("raft")
+@pytest.mark.full(but=["raft", "paxos"])
 @pytest.mark.parametrize("protocol", [name for name in PROTOCOLS if name != "pbft"])
 def test_another_setting_keeps_the_saved_state_also_after_a_renaming(tmp_path, monkeypatch, protocol):
     monkeypatch.delattr(Counter, "keys_of")

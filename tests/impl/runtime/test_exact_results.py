@@ -11,6 +11,8 @@ from comitia.impl.runtime.classes.history import History
 from .deployment import PATIENCE_SECONDS, deployed
 from .support import run, until
 
+pytestmark = pytest.mark.slow
+
 CONVERTED = {"price": "1.10"}
 
 
@@ -44,7 +46,6 @@ async def order(cluster):
         return await prices.order()
 
 
-@pytest.mark.pinned
 def test_a_result_that_would_change_is_refused_except_after_a_restore(tmp_path):
     async def main():
         async with deployed(tmp_path, "raft", size=1, machine=Prices) as cluster:
@@ -63,7 +64,7 @@ def test_a_result_that_would_change_is_refused_except_after_a_restore(tmp_path):
     run(main)
 
 
-@pytest.mark.pinned("raft")
+@pytest.mark.full(but=["raft"])
 @pytest.mark.parametrize("protocol", ["raft", "pbft"])
 def test_all_founders_follow_one_of_an_earlier_release_for_good(tmp_path, protocol):
     async def main():

@@ -21,6 +21,8 @@ from .deployment import PATIENCE_SECONDS, deployed
 from .memory_storage import MemoryStorage
 from .support import Counter, run, until
 
+pytestmark = pytest.mark.slow
+
 
 async def restore_five(cluster):
     """Restore a cluster whose total is 5, and return the path of its first state."""
@@ -35,7 +37,6 @@ async def add_one(cluster):
         return int(await client.submit(b"1"))
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize("protocol", ["raft", "pbft"])
 def test_a_start_and_a_recovery_need_no_backup_file_after_the_first_start(tmp_path, protocol):
     async def main():
@@ -56,7 +57,6 @@ def test_a_start_and_a_recovery_need_no_backup_file_after_the_first_start(tmp_pa
     run(main)
 
 
-@pytest.mark.pinned
 def test_a_folder_without_its_first_state_is_neither_started_nor_recovered(tmp_path):
     async def main():
         async with deployed(tmp_path, "raft", size=1) as cluster:
@@ -101,7 +101,6 @@ def test_a_missing_backup_file_leaves_the_old_folder_in_place(tmp_path):
     run(main)
 
 
-@pytest.mark.pinned
 def test_the_folder_of_a_replaced_cluster_makes_a_founder_despite_joining(tmp_path):
     async def main():
         async with deployed(tmp_path, "raft") as cluster:
@@ -114,7 +113,6 @@ def test_the_folder_of_a_replaced_cluster_makes_a_founder_despite_joining(tmp_pa
     run(main)
 
 
-@pytest.mark.pinned
 def test_an_empty_founder_that_is_told_to_join_learns_its_role_and_meets_every_founder(tmp_path, caplog):
     async def main():
         async with deployed(tmp_path, "raft") as cluster:
@@ -141,7 +139,6 @@ def test_an_empty_founder_that_is_told_to_join_learns_its_role_and_meets_every_f
         run(main)
 
 
-@pytest.mark.pinned
 def test_a_replacement_in_a_restored_cluster_stays_one(tmp_path):
     async def main():
         async with deployed(tmp_path, "raft") as cluster:
@@ -161,7 +158,6 @@ def test_a_replacement_in_a_restored_cluster_stays_one(tmp_path):
     run(main)
 
 
-@pytest.mark.pinned
 def test_a_storage_without_notes_needs_consent():
     with pytest.raises(ValueError, match=r"MemoryStorage is no `Notebook`.*without_notes=True"):
         Replica("n1", {"n1": "127.0.0.1:1"}, Counter(), storage=MemoryStorage())

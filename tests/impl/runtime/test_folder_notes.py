@@ -13,6 +13,8 @@ from comitia.impl.runtime.storage.disk import DiskStorage
 from comitia.impl.runtime.storage.lineage import MAX_RUNS, Lineage
 from comitia.impl.runtime.storage.metadata import Metadata, Origin, note_machine, require_machine
 
+pytestmark = pytest.mark.slow
+
 ORIGIN = Origin({"n1": "a:1", "n2": "b:1"})
 
 

@@ -20,6 +20,8 @@ from comitia.impl.runtime.keyvalue import KeyValueStore
 from .deployment import PATIENCE_SECONDS, deployed
 from .support import run, until
 
+pytestmark = pytest.mark.slow
+
 
 def restored(cluster):
     return after_loss(successor_of(cluster), b"")
@@ -30,7 +32,6 @@ REPLACED = successor_of(FIRST)
 RESTORED = restored(FIRST)
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize(
     ("first", "current", "in_file", "may_follow"),
     [
@@ -55,6 +56,7 @@ def test_only_a_chain_of_replacements_is_followed(tmp_path, first, current, in_f
     assert cluster_module._find_other(tmp_path / "file", first, current.cluster).may_follow == may_follow
 
 
+@pytest.mark.full
 def test_one_byzantine_member_cannot_announce_a_successor(tmp_path):
     async def main():
         async with deployed(tmp_path, "pbft", started=("n1", "n2", "n3"), waits=False) as cluster:
@@ -82,7 +84,6 @@ def test_a_burst_of_calls_does_not_read_the_file_for_each(tmp_path, monkeypatch)
     run(main)
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize("protocol", ["zab", "pbft"])
 @pytest.mark.parametrize("event", ["replacement", "restore", "empty successor", "revocation"])
 def test_a_locked_program_runs_only_while_its_lease_holds(tmp_path, monkeypatch, protocol, event):

@@ -6,12 +6,13 @@ from comitia.impl.runtime import NotLeader, ServiceError, StorageRefused, open_c
 from .deployment import PATIENCE_SECONDS, deployed
 from .support import run, until
 
+pytestmark = pytest.mark.slow
+
 
 def awaited(cluster):
     return {name: replica.status().get("waits_for", []) for name, replica in cluster.replicas.items()}
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize("protocol", ["raft", "pbft"])
 def test_a_quorum_of_emptied_folders_serves_nothing(tmp_path, protocol):
     async def main():
@@ -40,6 +41,7 @@ def test_a_quorum_of_emptied_folders_serves_nothing(tmp_path, protocol):
     run(main)
 
 
+@pytest.mark.full
 def test_a_new_cluster_waits_for_its_last_founder_only_once(tmp_path):
     async def main():
         async with deployed(tmp_path, "raft", started=("n1", "n2")) as cluster:
@@ -88,7 +90,6 @@ def test_a_late_founder_does_not_wait_for_a_removed_one(tmp_path):
     run(main)
 
 
-@pytest.mark.pinned
 def test_a_replacement_serves_before_the_new_member_runs(tmp_path):
     async def main():
         async with deployed(tmp_path, "zab") as cluster:

@@ -15,6 +15,8 @@ from .deployment import PATIENCE_SECONDS, Deployment, deployed
 from .sites import LAST_RELEASE, MAIN, RELEASE_0_9, unpack_release
 from .support import run
 
+pytestmark = pytest.mark.slow
+
 TTL_SECONDS = 600.0
 
 
@@ -78,7 +80,6 @@ async def exported(cluster, state):
     cluster.edit(cluster="moved", initial_state=state.name)
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize(
     ("protocol", "size", "lose"),
     [
@@ -113,7 +114,6 @@ def test_no_lock_is_granted_while_an_earlier_one_may_last(tmp_path, caplog, prot
     run(main)
 
 
-@pytest.mark.pinned
 def test_the_wait_outlasts_restarts_until_the_command_ends_it(tmp_path):
     async def main():
         async with deployed(tmp_path, "raft", size=1, machine=KeyValueStore) as cluster:
@@ -142,7 +142,7 @@ def test_the_wait_outlasts_restarts_until_the_command_ends_it(tmp_path):
     run(main)
 
 
-@pytest.mark.pinned("raft-3")
+@pytest.mark.full(but=["raft-3"])
 @pytest.mark.parametrize(("protocol", "size"), [("raft", 3), ("pbft", 4), ("epaxos", 1)])
 def test_intact_folders_do_not_end_the_wait_and_the_old_token_stays_void(tmp_path, protocol, size):
     async def main():
@@ -195,7 +195,6 @@ asyncio.run(main())
 """
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize(
     ("release", "beginning"), [(RELEASE_0_9, "restore"), (LAST_RELEASE, "restore"), (LAST_RELEASE, "export")]
 )
@@ -227,7 +226,6 @@ def test_a_cluster_that_an_earlier_release_has_begun_replays_its_log_as_before(t
     run(main)
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize(
     "holding",
     [
@@ -248,7 +246,6 @@ def test_a_program_that_ends_inside_a_block_exits(tmp_path, holding):
     run(main)
 
 
-@pytest.mark.pinned
 def test_every_start_from_saved_state_withholds_locks_and_raises_the_tokens(tmp_path):
     async def start_and_lock(cluster):
         await cluster.start()

@@ -14,6 +14,8 @@ from comitia.impl.runtime.coordination import (
 )
 from comitia.impl.runtime.keyvalue import KeyValueStore
 
+pytestmark = pytest.mark.slow
+
 FIRST_REVISION = 1000
 
 
@@ -56,7 +58,6 @@ def test_the_grace_has_the_time_to_live_that_the_logs_of_earlier_releases_deduct
     assert seconds_of_grace(store) == expected
 
 
-@pytest.mark.pinned
 def test_a_lock_is_granted_only_after_the_grace_and_with_a_later_token(clock):
     store = new_store(5)
     store.resume_numbers(FIRST_REVISION, True, 1.0, True)
@@ -68,7 +69,6 @@ def test_a_lock_is_granted_only_after_the_grace_and_with_a_later_token(clock):
     assert store.coordination.token_of("lock 5000", lease) > FIRST_REVISION
 
 
-@pytest.mark.pinned
 def test_the_log_of_an_earlier_release_still_ends_the_grace(clock):
     store = new_store(5)
     store.resume_numbers(FIRST_REVISION, True, 1.0, False)
@@ -105,7 +105,6 @@ def claim(store, lease):
     return store.coordination.apply(Transaction({"leader": None}, {"leader": b"me"}, [], [], None, lease)).succeeded
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize("withholds_keys", [False, True], ids=["earlier log", "today"])
 def test_a_claim_fails_during_the_grace_also_after_a_snapshot(withholds_keys):
     store, loaded = new_store(), KeyValueStore()

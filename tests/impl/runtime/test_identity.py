@@ -10,6 +10,8 @@ from comitia.impl.runtime.network.acquaintance import Acquaintance
 from .deployment import PATIENCE_SECONDS, deployed
 from .support import run, until
 
+pytestmark = pytest.mark.slow
+
 
 def unmount(cluster, *names):
     for name in names or cluster.names:
@@ -22,7 +24,6 @@ def mount(cluster, *names):
         (cluster.folder / f"{name}.unmounted").rename(cluster.folder / name)
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize(("protocol", "size"), [("raft", 1), ("raft", 3), ("epaxos", 3), ("pbft", 4)])
 def test_a_client_does_not_follow_a_cluster_that_has_lost_all_folders(tmp_path, protocol, size):
     async def main():
@@ -49,7 +50,6 @@ def test_a_client_does_not_follow_a_cluster_that_has_lost_all_folders(tmp_path, 
     run(main)
 
 
-@pytest.mark.pinned
 def test_a_connection_from_before_the_new_cluster_was_founded_carries_no_command(tmp_path):
     async def main():
         async with deployed(tmp_path, "raft", size=2) as cluster:
@@ -68,7 +68,6 @@ def test_a_connection_from_before_the_new_cluster_was_founded_carries_no_command
     run(main)
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize("protocol", ["raft", "pbft"])
 def test_emptied_folders_that_wait_for_a_founder_are_no_other_cluster(tmp_path, protocol):
     async def main():
@@ -92,7 +91,6 @@ def test_emptied_folders_that_wait_for_a_founder_are_no_other_cluster(tmp_path, 
     run(main)
 
 
-@pytest.mark.pinned
 def test_the_identity_outlasts_the_replacement_of_every_member(tmp_path):
     async def main():
         async with deployed(tmp_path, "raft") as cluster:
@@ -110,6 +108,7 @@ def test_the_identity_outlasts_the_replacement_of_every_member(tmp_path):
     run(main)
 
 
+@pytest.mark.full
 def test_a_folder_without_an_identity_gets_one_before_it_meets_a_peer(tmp_path):
     async def main():
         async with deployed(tmp_path, "raft") as cluster:

@@ -10,6 +10,8 @@ from comitia.impl.signing import Authentication, Scheme, Signature, Signed, Symm
 
 from .support import Counter
 
+pytestmark = pytest.mark.slow
+
 NAMES = "n1", "ada", "ben", "eve"
 CONFIG = service_config(("n1",), ("ada", "ben"))
 

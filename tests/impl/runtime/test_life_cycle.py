@@ -15,6 +15,8 @@ from comitia.impl.runtime.processes import free_addresses
 from .deployment import PATIENCE_SECONDS
 from .sites import MAIN
 
+pytestmark = pytest.mark.slow
+
 COMITIA = sys.executable, "-c", MAIN
 
 
@@ -84,7 +86,6 @@ class Shop:
             return set(store.keys())
 
 
-@pytest.mark.pinned
 def test_a_cluster_is_deployed_changed_restored_and_recovered(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     shop = Shop(tmp_path)

@@ -21,6 +21,8 @@ from .deployment import PATIENCE_SECONDS, Deployment, deployed
 from .sites import MAIN, RELEASE_0_9, unpack_release
 from .support import run, until
 
+pytestmark = pytest.mark.slow
+
 
 class Jobs:
     """The setting JOBS_STAMP stands for a timestamp in the saved bytes, and JOBS_UNIT changes the commands' effect."""
@@ -193,6 +195,7 @@ async def is_refused(cluster, match=r"equal bytes.*`state_digest`.*intact"):
     await cluster.stop()
 
 
+@pytest.mark.full
 @pytest.mark.parametrize("machine", [Rows, Moving, LargeJobs])
 def test_other_bytes_with_the_same_digest_are_loaded_once_also_in_a_recovery(tmp_path, monkeypatch, machine):
     monkeypatch.setattr(tempfile, "tempdir", str(tmp_path))
@@ -214,7 +217,7 @@ def test_other_bytes_with_the_same_digest_are_loaded_once_also_in_a_recovery(tmp
     run(main)
 
 
-@pytest.mark.pinned("raft-True")
+@pytest.mark.full(but=["raft-True"])
 @pytest.mark.parametrize("is_clean", [True, False])
 @pytest.mark.parametrize("protocol", ["raft", "zab"])
 def test_unstable_bytes_are_refused_at_the_first_restart(tmp_path, protocol, is_clean):
@@ -236,7 +239,6 @@ def test_unstable_bytes_are_refused_at_the_first_restart(tmp_path, protocol, is_
     run(main)
 
 
-@pytest.mark.pinned
 def test_the_trial_of_a_machine_writes_no_file(tmp_path, monkeypatch):
     monkeypatch.setenv("JOBS_FILE", str(tmp_path / "jobs"))
 
@@ -251,6 +253,7 @@ def test_the_trial_of_a_machine_writes_no_file(tmp_path, monkeypatch):
     run(main)
 
 
+@pytest.mark.full(but=["tendermint"])
 @pytest.mark.parametrize("protocol", ["raft", "zab", "tendermint"])
 def test_a_replay_that_gives_the_saved_bytes_loads_only_the_first_state(tmp_path, protocol):
     async def main():
@@ -268,7 +271,7 @@ def test_a_replay_that_gives_the_saved_bytes_loads_only_the_first_state(tmp_path
     run(main)
 
 
-@pytest.mark.pinned("raft-DigestedAdding-JOBS_UNIT", "zab-DigestedAdding-JOBS_STAMP", "tendermint-Jobs-JOBS_STAMP")
+@pytest.mark.full(only=["raft-Jobs-JOBS_STAMP", "multipaxos-Jobs-JOBS_STAMP", "paxos-Jobs-JOBS_STAMP"])
 @pytest.mark.parametrize(
     ("protocol", "machine", "setting"),
     [
@@ -292,7 +295,6 @@ def test_a_state_that_is_not_reproduced_is_refused_and_kept(tmp_path, monkeypatc
     run(main)
 
 
-@pytest.mark.pinned("raft")
 @pytest.mark.parametrize("protocol", ["raft", "zab"])
 def test_a_load_that_loses_a_part_of_a_checkpoint_is_refused_also_in_a_recovery(tmp_path, protocol):
     async def main():
@@ -308,7 +310,6 @@ def test_a_load_that_loses_a_part_of_a_checkpoint_is_refused_also_in_a_recovery(
     run(main)
 
 
-@pytest.mark.pinned
 def test_a_load_that_keeps_the_bytes_and_changes_later_commands_is_refused_until_its_cure(tmp_path, monkeypatch):
     async def main():
         async with deployed(tmp_path, "raft", size=1, machine=Counters, compact_bytes=1000) as cluster:
@@ -323,7 +324,6 @@ def test_a_load_that_keeps_the_bytes_and_changes_later_commands_is_refused_until
     run(main)
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize(("setting", "job"), [("JOBS_UNIT", b"bb"), ("JOBS_STAMP", b"b")])
 def test_the_operator_confirms_a_setting_that_changes_commands_or_bytes(tmp_path, monkeypatch, setting, job):
     async def main():
@@ -341,7 +341,7 @@ def test_the_operator_confirms_a_setting_that_changes_commands_or_bytes(tmp_path
     run(main)
 
 
-@pytest.mark.pinned("Forgetting", "DigestedJobs")
+@pytest.mark.full(only=["DigestedForgetting"])
 @pytest.mark.parametrize("machine", [Forgetting, DigestedForgetting, DigestedJobs])
 def test_a_state_from_a_peer_is_checked_too(tmp_path, monkeypatch, machine):
     def with_a_right_load():
@@ -376,7 +376,6 @@ def test_a_state_from_a_peer_is_checked_too(tmp_path, monkeypatch, machine):
     run(main)
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize("machine", [Forgetting, DigestedForgetting])
 def test_a_load_that_loses_a_part_of_a_backup_is_refused(tmp_path, machine):
     async def main():
@@ -391,7 +390,6 @@ def test_a_load_that_loses_a_part_of_a_backup_is_refused(tmp_path, machine):
     run(main)
 
 
-@pytest.mark.pinned
 def test_a_new_setting_leaves_earlier_commands_alone_and_save_may_change_later(tmp_path, monkeypatch):
     async def main():
         async with deployed(tmp_path, "raft", size=1, machine=Jobs) as cluster:
@@ -527,7 +525,7 @@ def released(tmp_path_factory):
     return unpack_release(RELEASE_0_9, tmp_path_factory.mktemp("released"))
 
 
-@pytest.mark.pinned("sorted-released")
+@pytest.mark.full(but=["sorted-released"])
 @pytest.mark.parametrize("writer", ["released", "today"])
 @pytest.mark.parametrize("cured", [WITH_TIME + DIGEST, SORTED], ids=["digest", "sorted"])
 def test_a_cured_machine_opens_its_folder_whole(tmp_path, released, writer, cured):
@@ -538,7 +536,6 @@ def test_a_cured_machine_opens_its_folder_whole(tmp_path, released, writer, cure
     assert node.serve(PROGRAM + cured, "e") == b"5 5"
 
 
-@pytest.mark.pinned
 def test_what_save_has_omitted_comes_back_from_the_log(tmp_path, released):
     node = Node(tmp_path)
     assert node.serve(PROGRAM + INCOMPLETE, "abc", released) == b"3 3"
@@ -547,7 +544,7 @@ def test_what_save_has_omitted_comes_back_from_the_log(tmp_path, released):
     assert node.serve(PROGRAM + SORTED, "d") == b"4 4"
 
 
-@pytest.mark.pinned("skips", "skips-with-digest")
+@pytest.mark.full(but=["skips", "skips-with-digest"])
 @pytest.mark.parametrize(
     "faulty", [FORGETFUL, SKIPPING, SKIPPING + DIGEST, WITH_TIME], ids=["load", "skips", "skips-with-digest", "save"]
 )
@@ -563,7 +560,6 @@ def test_a_checkpoint_of_the_last_release_is_refused_until_the_cure(tmp_path, re
     assert node.serve(PROGRAM + SORTED, "j") == b"10 10"
 
 
-@pytest.mark.pinned
 def test_an_edit_of_apply_does_not_excuse_a_faulty_load(tmp_path):
     node = Node(tmp_path)
     assert node.serve(PROGRAM + SKIPPING, "abc") == b"3 3"
@@ -586,7 +582,6 @@ def restored(folder, source):
     return node
 
 
-@pytest.mark.pinned
 def test_an_edit_that_changes_no_byte_excuses_no_refused_backup(tmp_path):
     node = restored(tmp_path, PROGRAM + SKIPPING)
     for faulty in (SKIPPING, SKIPPING.replace("]).encode()", "], sort_keys=True).encode()")):
@@ -594,7 +589,6 @@ def test_an_edit_that_changes_no_byte_excuses_no_refused_backup(tmp_path):
     assert node.serve(PROGRAM + SORTED, "b") == b"2 2"
 
 
-@pytest.mark.pinned
 def test_an_edit_of_apply_does_not_lift_a_refusal_that_rests_on_the_log(tmp_path):
     node = Node(tmp_path)
     counting = PROGRAM.replace("self.paid.add(order.decode())", "self.paid.add(len(order))")
@@ -607,13 +601,13 @@ def test_an_edit_of_apply_does_not_lift_a_refusal_that_rests_on_the_log(tmp_path
     assert node.serve(counting + as_text.replace("set(paid)", "set(map(int, paid))"), ["i" * 200_000]) == b"9 1"
 
 
-@pytest.mark.pinned
 def test_a_digest_tells_an_edited_save_from_a_lossy_load_after_a_restore(tmp_path):
     node = restored(tmp_path, PROGRAM + SORTED + DIGEST)
     assert "does not reproduce" in node.refusal(PROGRAM + FORGETFUL.replace("[0,", "[1,") + DIGEST)
     assert node.serve(PROGRAM + SORTED.replace("[0,", "[1,") + DIGEST, "b") == b"2 2"
 
 
+@pytest.mark.full
 def test_apply_and_save_may_be_edited_together_once_the_operator_confirms_it(tmp_path):
     node = Node(tmp_path)
     assert node.serve(PROGRAM + WITH_TIME + DIGEST, "abc") == b"3 3"
@@ -623,7 +617,6 @@ def test_apply_and_save_may_be_edited_together_once_the_operator_confirms_it(tmp
     assert node.serve(edited, "e") == b"5 3"
 
 
-@pytest.mark.pinned
 def test_a_refused_start_leaves_the_format_of_the_folder(tmp_path):
     async def main():
         async with deployed(tmp_path, "raft", size=1, machine=Pickling) as cluster:

@@ -16,6 +16,8 @@ from comitia.impl.runtime.members.sessions import NEW_SESSION, Sessions, envelop
 from .deployment import deployed
 from .support import Counter, run, service, until
 
+pytestmark = pytest.mark.slow
+
 
 def make_misconfigured_counter():
     """Return a machine with the source text of the others, so that only its results show a difference."""
@@ -30,6 +32,7 @@ def make_misconfigured_counter():
     return counter
 
 
+@pytest.mark.full(but=["raft"])
 @pytest.mark.parametrize("protocol", PROTOCOLS)
 def test_a_member_that_diverges_stops_and_can_be_corrected(tmp_path, protocol):
     others = ("n1", "n2", "n4") if protocol in BYZANTINE else ("n1", "n2")
@@ -97,7 +100,6 @@ def test_a_member_that_runs_out_of_memory_stops():
         sessions.apply(2, envelope(1, 1, 0, b"1"))
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize(
     ("protocol", "save"),
     [("raft", lambda self: "text"), ("multipaxos", lambda self: None), ("tendermint", lambda self: 1 / 0)],
@@ -142,6 +144,7 @@ def test_a_state_above_the_limit_is_served_without_checkpoints(caplog):
     assert told == ["a limit is nearly reached", "a limit is exceeded"]
 
 
+@pytest.mark.full
 def test_the_log_before_a_restart_counts_towards_the_next_checkpoint():
     async def main():
         async with service(names=("n1",), compact_bytes=2000) as cluster:

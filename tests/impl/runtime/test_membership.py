@@ -21,6 +21,8 @@ from comitia.impl.runtime.cluster import read_cluster, write_cluster
 from .deployment import PATIENCE_SECONDS, Deployment
 from .support import Counter, run, until
 
+pytestmark = pytest.mark.slow
+
 
 async def grow_from_a_file_of_one(cluster):
     """Found the cluster with n1 alone, which has a cluster file of its own. Return that file."""
@@ -34,7 +36,6 @@ async def grow_from_a_file_of_one(cluster):
     return first
 
 
-@pytest.mark.pinned
 def test_the_first_node_of_a_grown_cluster_does_not_serve_from_an_empty_folder(tmp_path):
     async def main():
         cluster = Deployment(tmp_path, "raft")
@@ -51,6 +52,7 @@ def test_the_first_node_of_a_grown_cluster_does_not_serve_from_an_empty_folder(t
     run(main)
 
 
+@pytest.mark.full
 def test_a_founder_warns_of_a_cluster_file_that_it_cannot_change(tmp_path, caplog, monkeypatch):
     monkeypatch.setattr(os, "access", lambda path, _mode: os.path.basename(path) != "first.json")
 
@@ -76,7 +78,6 @@ async def require_no_rights(client):
             await call
 
 
-@pytest.mark.pinned
 def test_the_certificate_of_a_removed_member_has_no_rights(tmp_path):
     async def main():
         cluster = Deployment(tmp_path, "raft")
@@ -130,7 +131,6 @@ def test_a_node_refuses_to_start_with_the_certificate_of_another(tmp_path):
     run(main)
 
 
-@pytest.mark.pinned
 def test_a_node_that_has_missed_the_return_of_a_member_names_the_cure(tmp_path, caplog):
     async def main():
         cluster = Deployment(tmp_path, "raft", size=4)
@@ -161,7 +161,6 @@ def test_a_node_that_has_missed_the_return_of_a_member_names_the_cure(tmp_path, 
     run(main)
 
 
-@pytest.mark.pinned
 def test_a_member_is_not_replaced_with_its_own_certificate(tmp_path):
     async def main():
         cluster = Deployment(tmp_path, "raft")

@@ -39,6 +39,8 @@ from comitia.impl.runtime.members.sessions import apply_command
 from .deployment import PATIENCE_SECONDS, deployed
 from .support import Counter, run
 
+pytestmark = pytest.mark.slow
+
 
 @dataclass
 class Jobs:
@@ -62,6 +64,7 @@ async def invoke(*arguments):
     return result.exit_code, result.output
 
 
+@pytest.mark.full(but=["1-pbft"])
 @pytest.mark.parametrize("protocol", ["raft", "pbft"])
 @pytest.mark.parametrize("compact_bytes", [1, 2**20])
 def test_recover_needs_the_class_of_the_service(tmp_path, protocol, compact_bytes):
@@ -118,6 +121,7 @@ def test_recover_says_that_the_log_has_other_members_than_the_file(tmp_path):
     run(main)
 
 
+@pytest.mark.full
 def test_recover_blames_a_class_that_cannot_save_and_not_the_folder(tmp_path):
     class Unsavable(Counter):
         def save(self):
@@ -156,6 +160,7 @@ async def client_process(file, *arguments, stdout=asyncio.subprocess.PIPE, **opt
         await process.wait()
 
 
+@pytest.mark.full
 def test_a_lock_is_held_until_its_program_exits(tmp_path):
     script = "trap 'echo got' TERM HUP; echo in; until read line; do :; done; exit 7"
 
@@ -179,7 +184,6 @@ def test_a_lock_is_held_until_its_program_exits(tmp_path):
     run(main)
 
 
-@pytest.mark.pinned
 def test_a_program_and_its_children_are_stopped_when_the_lease_runs_out(tmp_path):
     script = "trap '' TERM; echo in; sleep 40; echo survived"
 
@@ -197,6 +201,7 @@ def test_a_program_and_its_children_are_stopped_when_the_lease_runs_out(tmp_path
     run(main)
 
 
+@pytest.mark.full(but=["True"])
 @pytest.mark.parametrize("has_terminal", [False, True])
 def test_a_program_and_its_children_end_with_a_killed_lock_command(tmp_path, has_terminal):
     child = "import os, time; os.setpgrp(); print('in', flush=True); time.sleep(40); print('survived')"
@@ -217,7 +222,6 @@ def test_a_program_and_its_children_end_with_a_killed_lock_command(tmp_path, has
         run(main)
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize("protocol", ["raft", "epaxos", "pbft"])
 def test_lost_writes_end_locks_and_watches(tmp_path, protocol):
     async def main():

@@ -37,6 +37,8 @@ from .certificates import make_tls
 from .deployment import PATIENCE_SECONDS, deployed
 from .support import run, service, until
 
+pytestmark = pytest.mark.slow
+
 DAY = timedelta(days=1)
 
 
@@ -65,6 +67,7 @@ def patience(monkeypatch):
     monkeypatch.setattr(metrics, "REUSE_SECONDS", 0)
 
 
+@pytest.mark.full
 @pytest.mark.parametrize("protocol", PROTOCOLS)
 def test_health_says_whether_a_quorum_serves(tmp_path, protocol, monkeypatch, caplog):
     async def main():
@@ -89,7 +92,6 @@ def test_health_says_whether_a_quorum_serves(tmp_path, protocol, monkeypatch, ca
     assert "the state machine raised" not in caplog.text
 
 
-@pytest.mark.pinned
 def test_a_stranded_replica_says_so_until_the_primary_hands_over(tmp_path):
     async def main():
         async with deployed(tmp_path, "pbft", started=["n1"], trace=tmp_path / "n1.ndjson") as cluster:
@@ -130,6 +132,7 @@ class Lottery:
         self.ticket = os.urandom(16)
 
 
+@pytest.mark.full
 def test_states_are_compared_before_every_founder_has_started(tmp_path):
     async def main():
         async with (
@@ -157,7 +160,7 @@ class Opinion:
         pass
 
 
-@pytest.mark.pinned("raft-aab-1")
+@pytest.mark.full(only=["pbft-aaab-1"])
 @pytest.mark.parametrize(
     ("protocol", "answers", "dissenters"), [("raft", "abc", 2), ("raft", "aab", 1), ("pbft", "aaab", 1)]
 )
@@ -207,6 +210,7 @@ def test_metrics_are_read_in_the_event_loop(tmp_path, protocol):
     run(main)
 
 
+@pytest.mark.full(but=["raft-refused"])
 @pytest.mark.parametrize(("protocol", "fate"), [("raft", "removed"), ("raft", "refused"), ("pbft", "refused")])
 def test_a_member_outside_a_serving_quorum_is_not_healthy(tmp_path, protocol, fate, monkeypatch):
     async def main():
@@ -243,6 +247,7 @@ def test_a_blocked_member_is_not_healthy(monkeypatch):
     run(main)
 
 
+@pytest.mark.full
 def test_a_node_reloads_by_itself_and_survives_sighup(tmp_path):
     authority, file = trustme.CA(), tmp_path / "cluster.json"
     create_cluster(file, "raft", {"n1": free_addresses(1)[0]})

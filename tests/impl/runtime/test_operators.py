@@ -14,8 +14,10 @@ from comitia.impl.runtime.storage.lineage import MAX_RUNS, Lineage
 from .deployment import deployed
 from .support import run, until
 
+pytestmark = pytest.mark.slow
 
-@pytest.mark.pinned("raft", "pbft", "tendermint", "paxos")
+
+@pytest.mark.full(but=["raft", "pbft", "tendermint", "paxos"])
 @pytest.mark.parametrize("protocol", PROTOCOLS)
 def test_a_wiped_member_is_refused_and_a_new_cluster_takes_the_state(tmp_path, protocol):
     async def main():
@@ -45,7 +47,6 @@ def test_a_wiped_member_is_refused_and_a_new_cluster_takes_the_state(tmp_path, p
     run(main)
 
 
-@pytest.mark.pinned
 def test_a_restored_member_waits_for_a_witness_and_is_refused(tmp_path):
     """Only n1 knows that n2 has gone further. Without it, n2 and n3 would form a majority that lacks a write."""
 
@@ -140,6 +141,7 @@ def test_a_log_that_is_older_than_its_folder_is_refused(tmp_path):
     run(main)
 
 
+@pytest.mark.full(but=["zab"])
 @pytest.mark.parametrize("protocol", ["raft", "zab"])
 def test_an_edited_node_list_is_refused(tmp_path, protocol):
     async def main():
@@ -168,6 +170,7 @@ def test_members_that_began_with_different_lists_do_not_connect(tmp_path):
     run(main)
 
 
+@pytest.mark.full
 def test_no_change_leaves_the_cluster_without_a_majority(tmp_path):
     async def main():
         async with deployed(tmp_path, "raft") as cluster:
@@ -190,6 +193,7 @@ def test_no_change_leaves_the_cluster_without_a_majority(tmp_path):
     run(main)
 
 
+@pytest.mark.full(but=["2"])
 @pytest.mark.parametrize("attempt", range(3))
 def test_a_session_name_that_is_reused_after_a_restore_mixes_no_results(tmp_path, attempt):
     """The clients' numbers are random, so either may have the higher ones."""

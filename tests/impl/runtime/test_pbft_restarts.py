@@ -17,6 +17,8 @@ from comitia.impl.runtime.traces.pbft_tracing import complete
 
 from .support import Counter
 
+pytestmark = pytest.mark.slow
+
 NAMES = "n1", "n2", "n3", "n4"
 RELEASED_CHECKPOINT = bytes.fromhex(
     "81199603c290810b9300c42000000000000000000000000000000000000000000000000000000000000000008103920090c0c0"

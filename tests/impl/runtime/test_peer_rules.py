@@ -13,6 +13,8 @@ from comitia.impl.runtime.storage.metadata import Metadata, Origin
 
 from .memory_storage import MemoryNotebook
 
+pytestmark = pytest.mark.slow
+
 NAMES = frozenset("abcd")
 ORIGIN = Origin(dict.fromkeys(NAMES, ""))
 

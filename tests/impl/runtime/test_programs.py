@@ -42,6 +42,8 @@ from comitia.impl.signing import Authentication, Scheme, SymmetricKeyring
 from .deployment import deployed
 from .support import Counter, run, until
 
+pytestmark = pytest.mark.slow
+
 encode = msgspec.msgpack.encode
 
 
@@ -61,6 +63,7 @@ class Diary:
         return "x" * size
 
 
+@pytest.mark.full
 @pytest.mark.parametrize("protocol", PROTOCOLS)
 def test_the_store_across_a_failover(tmp_path, protocol):
     async def main():
@@ -92,6 +95,7 @@ def test_the_store_across_a_failover(tmp_path, protocol):
     run(main)
 
 
+@pytest.mark.full(but=["zab"])
 @pytest.mark.parametrize("protocol", PROTOCOLS)
 def test_a_class_as_a_service(tmp_path, protocol):
     def program(file):
@@ -114,6 +118,7 @@ def test_a_class_as_a_service(tmp_path, protocol):
     run(main)
 
 
+@pytest.mark.full(but=["epaxos"])
 @pytest.mark.parametrize("protocol", ["raft", "epaxos", "pbft"])
 def test_a_quorum_of_a_successor_serves_locks(tmp_path, protocol):
     started = ("n1", "n2", "n3")[: 2 + (protocol == "pbft")]
@@ -135,6 +140,7 @@ class Timeless:
     def rest(self) -> None: ...
 
 
+@pytest.mark.full(but=["raft"])
 @pytest.mark.parametrize("protocol", ["raft", "pbft"])
 def test_a_quorum_of_a_successor_serves_the_store_beside_a_class(tmp_path, protocol):
     async def main():
@@ -148,6 +154,7 @@ def test_a_quorum_of_a_successor_serves_the_store_beside_a_class(tmp_path, proto
     run(main)
 
 
+@pytest.mark.full
 def test_a_joiner_does_not_keep_a_new_cluster_from_serving_leases(tmp_path):
     async def main():
         async with deployed(tmp_path, "raft", machine=KeyValueStore, started=("n1", "n2"), waits=False) as cluster:
@@ -161,6 +168,7 @@ def test_a_joiner_does_not_keep_a_new_cluster_from_serving_leases(tmp_path):
     run(main)
 
 
+@pytest.mark.full
 def test_a_quorum_of_a_restored_cluster_counts_elapsed_time(tmp_path):
     async def main():
         async with deployed(tmp_path, "raft", machine=KeyValueStore, started=("n1", "n2"), waits=False) as cluster:

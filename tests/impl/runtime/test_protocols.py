@@ -18,12 +18,15 @@ from comitia.impl.zab import ZabCore
 
 from .support import Counter, run, service, until
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.fixture(params=REGISTERED)
 def protocol(request):
     return Replicated(find_protocol(request.param))
 
 
+@pytest.mark.full(but=["multipaxos", "zab"])
 def test_any_replica_takes_commands_and_queries(protocol):
     async def main():
         async with service(protocol=protocol) as cluster, Client(cluster.nodes, timeout=30) as client:
@@ -39,6 +42,7 @@ def test_any_replica_takes_commands_and_queries(protocol):
     run(main)
 
 
+@pytest.mark.full(but=["paxos"])
 def test_a_replica_that_was_away_gets_the_state(protocol):
     async def main():
         async with (
@@ -75,7 +79,6 @@ def test_a_protocol_without_salvage_is_salvaged_as_far_as_possible(tmp_path, mon
     run(main)
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize("rule", ["_is_election_quorum", "_is_commit_quorum"])
 @pytest.mark.parametrize("base", [MultiPaxosCore, ZabCore, PaxosCore])
 def test_a_service_refuses_a_minority_as_a_quorum(base, rule):

@@ -24,6 +24,8 @@ from comitia.impl.runtime.releases import WIRE_PROTOCOL
 from comitia.impl.runtime.storage.interface import Recovered
 from comitia.impl.runtime.traces.tracing import merge
 
+pytestmark = pytest.mark.slow
+
 FORMAT_2 = Path(__file__).parents[2] / "testdata" / "members" / "raft-format-2.msgpack"
 """Written by release 0.3.0: d joins a, b and c, and takes a snapshot at index 1, before it knows a membership."""
 
@@ -97,6 +99,7 @@ def test_a_stored_snapshot_without_members_is_sent_with_the_founders():
     assert request.membership == Membership(frozenset("abc"))
 
 
+@pytest.mark.full(but=["False"])
 @pytest.mark.parametrize("is_old", [False, True])
 def test_a_trace_that_an_earlier_release_began_conforms_with_the_legacy_switch(tmp_path, is_old):
     part, whole = tmp_path / "part", tmp_path / "whole.ndjson"

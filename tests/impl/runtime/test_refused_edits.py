@@ -17,6 +17,8 @@ from comitia.impl.runtime.errors import Diverged, OutcomeUnknown, WrongCode
 from .deployment import PATIENCE_SECONDS, deployed
 from .support import run, until
 
+pytestmark = pytest.mark.slow
+
 
 def fee():
     return int(os.environ.get("PURSE_FEE", "0"))
@@ -120,7 +122,6 @@ async def crash_after_record(cluster):
         await cluster.crash()
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize("protocol", ["raft", "zab", "tendermint"])
 def test_a_crashed_machine_of_bytes_takes_an_edit_only_after_a_clean_stop(tmp_path, protocol):
     async def main():
@@ -143,7 +144,6 @@ def test_a_crashed_machine_of_bytes_takes_an_edit_only_after_a_clean_stop(tmp_pa
     run(main)
 
 
-@pytest.mark.pinned
 def test_a_setting_that_changes_an_unapplied_command_is_noticed_and_recovered_from(tmp_path, monkeypatch):
     def apply(self, command):
         self.paid.append(int(command) - fee())
@@ -173,7 +173,7 @@ def test_a_setting_that_changes_an_unapplied_command_is_noticed_and_recovered_fr
     run(main)
 
 
-@pytest.mark.pinned("Purse-Purse-Purse")
+@pytest.mark.full(but=["Purse-Purse-Purse"])
 @pytest.mark.parametrize(
     ("first", "harmful", "harmless"), [(Purse, ChargingPurse, TidyPurse), (Till, CopyingTill, Till)]
 )
@@ -193,7 +193,6 @@ def test_with_pbft_an_edit_must_reproduce_the_state(tmp_path, first, harmful, ha
     run(main)
 
 
-@pytest.mark.pinned
 def test_a_rolling_edit_of_a_machine_of_bytes_keeps_the_writes_in_between(tmp_path, caplog):
     async def main():
         async with deployed(tmp_path, "raft", machine=Purse) as cluster:
@@ -229,7 +228,7 @@ def test_a_new_folder_does_not_apply_earlier_commands_with_an_edit(tmp_path, cap
     run(main)
 
 
-@pytest.mark.pinned("Till-Till-epaxos")
+@pytest.mark.full(but=["Till-Till-epaxos"])
 @pytest.mark.parametrize("protocol", ["epaxos", "tendermint"])
 @pytest.mark.parametrize(("first", "edited"), [(Purse, ChargingPurse), (Till, ChargingTill)])
 def test_a_member_that_has_lagged_through_an_edit_is_replaced(tmp_path, protocol, first, edited):
@@ -255,6 +254,7 @@ def test_a_member_that_has_lagged_through_an_edit_is_replaced(tmp_path, protocol
     run(main)
 
 
+@pytest.mark.full(but=["hotstuff-Purse"])
 @pytest.mark.parametrize(
     ("protocol", "machine"), [("raft", Purse), ("pbft", Purse), ("hotstuff", Purse), ("raft", Till)]
 )
@@ -276,6 +276,7 @@ def test_another_setting_after_a_crash_is_noticed(tmp_path, monkeypatch, protoco
     run(main)
 
 
+@pytest.mark.full(but=["Purse"])
 @pytest.mark.parametrize("machine", [Purse, Till])
 def test_a_member_with_another_setting_is_outvoted_and_can_return(tmp_path, monkeypatch, machine):
     async def main():
@@ -296,6 +297,7 @@ def test_a_member_with_another_setting_is_outvoted_and_can_return(tmp_path, monk
     run(main)
 
 
+@pytest.mark.full(but=["load"])
 @pytest.mark.parametrize("method", ["save", "load"])
 def test_another_setting_keeps_the_saved_state_beside_an_edit_of_saving(tmp_path, monkeypatch, method):
     def edited_program_of(kind, machine, omitted):
@@ -338,7 +340,7 @@ def test_recovery_prefers_a_saved_state_to_an_edited_replay(tmp_path):
     run(main)
 
 
-@pytest.mark.pinned("raft-bytes-alone", "raft-bytes-beside-an-older-state")
+@pytest.mark.full(but=["raft-bytes-alone", "raft-bytes-beside-an-older-state"])
 @pytest.mark.parametrize("survivors", [["n1"], ["n1", "n3"]], ids=["alone", "beside-an-older-state"])
 @pytest.mark.parametrize(("first", "edited"), [(Purse, ChargingPurse), (Till, ChargingTill)], ids=["bytes", "class"])
 @pytest.mark.parametrize("protocol", ["raft", "zab"])
@@ -374,7 +376,6 @@ def no_trial(monkeypatch):
     monkeypatch.setattr("comitia.impl.runtime.offline_replays.has_unstable_bytes", lambda *_: False)
 
 
-@pytest.mark.pinned
 @pytest.mark.usefixtures("no_trial")
 def test_a_load_that_sums_up_gets_a_new_machine_also_in_a_recovered_cluster(tmp_path, monkeypatch):
     monkeypatch.setattr(Purse, "save", lambda self: bytes([sum(self.paid)]))
@@ -394,6 +395,7 @@ def test_a_load_that_sums_up_gets_a_new_machine_also_in_a_recovered_cluster(tmp_
     run(main)
 
 
+@pytest.mark.full
 def test_a_killed_class_that_is_not_deterministic_is_recovered_with_consent(tmp_path):
     async def main():
         async with deployed(tmp_path, "raft", size=1, machine=UnsteadyTill) as cluster:
@@ -414,7 +416,6 @@ def test_a_killed_class_that_is_not_deterministic_is_recovered_with_consent(tmp_
     run(main)
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize(("first", "edited"), [(Purse, ChargingPurse), (Till, ChargingTill)])
 def test_recovery_after_a_clean_stop_applies_no_old_call_on_which_an_edit_could_hang(
     tmp_path, monkeypatch, first, edited
@@ -433,7 +434,6 @@ def test_recovery_after_a_clean_stop_applies_no_old_call_on_which_an_edit_could_
     run(main)
 
 
-@pytest.mark.pinned
 @pytest.mark.usefixtures("no_trial")
 def test_a_load_that_appends_duplicates_nothing(tmp_path, monkeypatch):
     monkeypatch.setattr(Purse, "load", lambda self, state: self.paid.extend(state))
@@ -451,7 +451,6 @@ def test_a_load_that_appends_duplicates_nothing(tmp_path, monkeypatch):
     run(main)
 
 
-@pytest.mark.pinned
 def test_an_idle_member_records_a_large_state(tmp_path, monkeypatch):
     monkeypatch.setattr("comitia.impl.runtime.classes.records.SMALL_STATE_BYTES", 0)
     monkeypatch.setattr(os, "fork", fork_as_python_3_15)
@@ -484,7 +483,6 @@ def large_state(monkeypatch):
     monkeypatch.setattr("comitia.impl.runtime.classes.digests.REST_PERIODS", 0)
 
 
-@pytest.mark.pinned
 def test_a_class_with_its_own_digest_serves_without_a_fork_and_its_digest_may_vary(tmp_path, monkeypatch, large_state):
     monkeypatch.setattr(Till, "state_digest", lambda self: os.urandom(8), raising=False)
     fork = mock.Mock(side_effect=OSError("no memory"))
@@ -507,7 +505,6 @@ def test_a_class_with_its_own_digest_serves_without_a_fork_and_its_digest_may_va
     run(main)
 
 
-@pytest.mark.pinned
 def test_the_idle_record_of_0_7_0_still_holds_a_class_with_its_own_digest(tmp_path, monkeypatch, large_state):
     monkeypatch.setattr(Till, "state_digest", lambda self: bytes(self.paid), raising=False)
 
@@ -535,6 +532,7 @@ def fork_as_python_3_15(fork=os.fork):
     return child
 
 
+@pytest.mark.full
 @pytest.mark.parametrize(("first", "edited"), [(Purse, ChargingPurse), (Till, ChargingTill)])
 def test_a_replacement_says_why_the_new_member_is_refused(tmp_path, first, edited):
     async def main():

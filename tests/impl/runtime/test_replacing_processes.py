@@ -11,6 +11,8 @@ from comitia.model.writing import write_lines
 
 from .sites import LAST_RELEASE, MAIN, Site, unpack_release
 
+pytestmark = pytest.mark.slow
+
 
 class TracedSite(Site):
     def __init__(self, folder, released=()):
@@ -59,6 +61,7 @@ class TracedSite(Site):
         return lines[0]
 
 
+@pytest.mark.full
 def test_a_replaced_member_is_a_new_server_of_the_trace(tmp_path):
     site = TracedSite(tmp_path)
     assert "n2@" in site.run_under_load([(site.replace, "n2"), (site.terminate, "n1")])
@@ -70,7 +73,6 @@ def released(tmp_path_factory):
     return sys.executable, "-c", f"{prelude}; {MAIN}"
 
 
-@pytest.mark.pinned
 def test_members_are_replaced_throughout_an_upgrade(tmp_path, released):
     site = TracedSite(tmp_path, released)
     upgrade = site.upgrade

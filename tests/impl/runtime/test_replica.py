@@ -21,8 +21,9 @@ from comitia.impl.runtime.storage.disk import DiskStorage
 from .memory_storage import MemoryStorage
 from .support import Counter, Service, run, service, until
 
+pytestmark = pytest.mark.slow
 
-@pytest.mark.pinned
+
 def test_every_replica_takes_commands_and_queries():
     async def main():
         async with service() as cluster:
@@ -81,7 +82,6 @@ def test_everything_comes_back_after_all_have_stopped(tmp_path):
     run(main)
 
 
-@pytest.mark.pinned
 def test_old_entries_go_and_a_replica_that_was_away_gets_the_state():
     async def main():
         async with service(compact_bytes=20_000) as cluster:
@@ -158,6 +158,7 @@ def test_without_a_majority_the_outcome_is_told():
     run(main)
 
 
+@pytest.mark.full
 def test_a_failing_addition_asks_nothing_beyond_its_deadline(monkeypatch):
     deadlines = []
     begin_call = Client._deadline

@@ -13,6 +13,8 @@ from comitia.impl.runtime.storage.interface import DISPUTED
 
 from .memory_storage import MemoryNotebook
 
+pytestmark = pytest.mark.slow
+
 SAVED = b"ab"
 
 
@@ -120,7 +122,6 @@ WITHOUT_A_LOG = {
 }
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize("case", WITHOUT_A_LOG)
 def test_other_bytes_need_evidence_of_another_save(start, case):
     make, saved_by, is_served = WITHOUT_A_LOG[case]
@@ -154,7 +155,6 @@ def test_a_log_with_the_saved_bytes_and_another_digest_does_not_replace_the_stat
     assert serves(start(machine, saved_by=saves_of("first", True)), log=b"AB") and machine.state == SAVED
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize("kind", [Text, Digested])
 def test_no_edit_excuses_a_load_that_loses_data(start, kind):
     check, checked = start(kind())

@@ -14,6 +14,8 @@ from .sites import LAST_RELEASE, MAIN, RELEASE_0_9, Site, unpack_release
 from .support import run
 from .tally import PATIENCE_SECONDS
 
+pytestmark = pytest.mark.slow
+
 TALLY = f"import sys; sys.path.append({str(Path(__file__).parent)!r}); import tally; tally.%s(*sys.argv[1:])"
 
 
@@ -28,7 +30,7 @@ def prelude(tmp_path_factory):
     return unpack_release(LAST_RELEASE, tmp_path_factory.mktemp("released"))
 
 
-@pytest.mark.pinned("raft-store")
+@pytest.mark.full(but=["raft-store"])
 @pytest.mark.parametrize(
     ("protocol", "service"),
     [
@@ -78,7 +80,7 @@ def test_a_released_client_works_throughout_a_rolling_upgrade(tmp_path, prelude,
             site.kill(name)
 
 
-@pytest.mark.pinned("raft")
+@pytest.mark.full(but=["raft"])
 @pytest.mark.parametrize("protocol", ["raft", "pbft"])
 def test_a_cluster_whose_last_founder_has_never_started_is_upgraded(tmp_path, protocol):
     prelude = unpack_release(RELEASE_0_9, tmp_path / "released")

@@ -14,6 +14,8 @@ from comitia.impl.runtime.members.member import Round
 from .memory_storage import MemoryStorage
 from .support import Counter, run
 
+pytestmark = pytest.mark.slow
+
 EARLY = "n2", (b"early",)
 LATE = "n3", (b"late",)
 
@@ -58,7 +60,6 @@ def rounds(monkeypatch):
     return Rounds(monkeypatch)
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize(
     "effects", [{"record": b"record"}, {"checkpoint": b"state"}, {"record": b"record", "is_compacted": True}], ids=str
 )
@@ -75,7 +76,6 @@ def test_only_early_messages_and_decided_commands_precede_the_write(rounds, effe
     assert rounds.parts.keeper.note_sent.call_args_list == [mock.call([EARLY]), mock.call([LATE])]
 
 
-@pytest.mark.pinned
 def test_nothing_follows_a_failed_write(rounds):
     rounds.parts.checkpoints.store.side_effect = StorageFailed("the disk is full")
     with pytest.raises(StorageFailed):

@@ -17,6 +17,8 @@ from comitia.impl.runtime import command, query
 from comitia.impl.runtime.classes.methods import methods_of
 from comitia.impl.runtime.classes.service import Service
 
+pytestmark = pytest.mark.slow
+
 
 @dataclass
 class Job:
@@ -97,7 +99,6 @@ def call(service: Service, name: str, *args: object) -> bytes:
     return service.apply(methods_of(type(service.instance))[name].encode_call(*args))
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize("seed", range(8))
 def test_restarts_change_no_result(seed):
     steady, restarted = Service(Heap()), Service(Heap())

@@ -27,6 +27,8 @@ from comitia.impl.runtime.releases import Since
 
 from .support import Counter
 
+pytestmark = pytest.mark.slow
+
 MAX_SESSIONS = 3
 MAX_RESULTS = 3
 
@@ -90,7 +92,6 @@ def draw_request(draw, reference, earlier):
     return name, number, answered, draw.choice((b"1", b"1", b"-1"))
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize("seed", range(4))
 def test_sessions_agree_with_a_reference_whenever_they_are_saved_and_loaded(seed, monkeypatch):
     monkeypatch.setattr(sessions_module, "MAX_UNANSWERED", MAX_RESULTS)
@@ -143,7 +144,6 @@ def opened(machine):
     return sessions
 
 
-@pytest.mark.pinned
 def test_an_empty_state_replaces_a_used_one():
     class Text(Counter):
         def save(self):

@@ -13,6 +13,8 @@ from comitia.impl.runtime.network.requests import Kind, Status
 from ..pbft.messages import CONFIG, request
 from ..pbft.support import keys
 
+pytestmark = pytest.mark.slow
+
 
 class Member(ByzantineMember):
     """A member without a core, whose executor knows one failure."""

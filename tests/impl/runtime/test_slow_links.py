@@ -17,6 +17,8 @@ from comitia.impl.runtime.network.handshake import parse_address
 from comitia.impl.runtime.network.requests import Kind, Status
 from comitia.impl.runtime.processes import free_addresses
 
+pytestmark = pytest.mark.slow
+
 BYTES_PER_SECOND = 125_000
 
 
@@ -69,7 +71,7 @@ async def start(stack, folder, protocol):
     return sorted(replicas, key=lambda replica: replica.leader != replica.name)
 
 
-@pytest.mark.pinned("raft-250000")
+@pytest.mark.full(but=["raft-250000"])
 @pytest.mark.parametrize(
     ("protocol", "size"),
     [
@@ -93,6 +95,7 @@ def test_a_command_that_outlasts_the_timeout_commits_and_small_ones_follow(tmp_p
     asyncio.run(main())
 
 
+@pytest.mark.full
 def test_a_member_that_has_stopped_is_no_slow_peer_although_its_data_still_arrives(tmp_path):
     async def main():
         async with AsyncExitStack() as stack, asyncio.timeout(120):
@@ -111,6 +114,7 @@ def test_a_member_that_has_stopped_is_no_slow_peer_although_its_data_still_arriv
     asyncio.run(main())
 
 
+@pytest.mark.full(only=["pbft", "tendermint", "hotstuff"])
 @pytest.mark.parametrize("protocol", PROTOCOLS)
 def test_the_election_timeout_is_the_least_wait_of_each_protocols_core(tmp_path, protocol):
     async def main():

@@ -18,6 +18,8 @@ from .deployment import PATIENCE_SECONDS, deployed
 from .support import run, until
 from .tally import Tally
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.fixture
 def in_child(monkeypatch):
@@ -34,6 +36,7 @@ def in_child(monkeypatch):
     return steps
 
 
+@pytest.mark.full(but=["pbft"])
 @pytest.mark.parametrize("protocol", ["raft", "pbft"])
 def test_commands_are_applied_while_a_backup_is_saved(tmp_path, in_child, protocol):
     def wait():
@@ -66,6 +69,7 @@ def test_commands_are_applied_while_a_backup_is_saved(tmp_path, in_child, protoc
     run(main)
 
 
+@pytest.mark.full(but=["0-3"])
 @pytest.mark.parametrize(("quick_seconds", "pauses"), [(0, 3), (PATIENCE_SECONDS, 2)])
 def test_a_query_is_announced_unless_it_was_quick_before(tmp_path, monkeypatch, quick_seconds, pauses):
     monkeypatch.setattr(session_member, "QUICK_SECONDS", quick_seconds)

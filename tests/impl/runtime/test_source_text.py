@@ -8,6 +8,8 @@ from comitia.impl.runtime.classes.methods import digest_of
 from comitia.impl.runtime.classes.text import text_of
 from comitia.impl.runtime.legacy.texts import released_text_of
 
+pytestmark = pytest.mark.slow
+
 MACHINE = """
 import functools, contextlib, heapq, logging, types, typing
 from . import PACKAGE
@@ -145,14 +147,12 @@ def text_before_and_after_a_command(folder, case, edited, unused, text_of=text_o
     return text
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize("case", CASES.values(), ids=CASES)
 def test_an_edit_that_a_command_can_see_changes_the_text(tmp_path, case):
     first = text_before_and_after_a_command(tmp_path / "first", case, "0", "a")
     assert text_before_and_after_a_command(tmp_path / "harmful", case, "7", "a") != first
 
 
-@pytest.mark.pinned
 def test_the_digests_of_earlier_releases_are_reproduced(tmp_path):
     texts = [
         text_before_and_after_a_command(tmp_path / str(number), case, "0", "a", released_text_of)
@@ -178,7 +178,6 @@ def text_of_module(folder, monkeypatch, top, earlier=""):
 IMPORTS = "import collections, dataclasses, decimal, enum, functools, msgspec, typing\nT = collections.defaultdict(int)"
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize(
     "top",
     [
@@ -284,7 +283,6 @@ def test_equal_files_have_equal_texts_whichever_import_runs(tmp_path, monkeypatc
     assert text_before_and_after_a_command(tmp_path / "second", case, "0", "a") == first
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize(
     "top", ["if T is not None: import booth_settings", "try: import absent\nexcept ImportError: import booth_settings"]
 )

@@ -17,6 +17,8 @@ from comitia.impl.runtime.snapshots.transfers import Transfers
 
 from .support import run, until
 
+pytestmark = pytest.mark.slow
+
 STATE = b"\x81\xa1k\xc6\x00\x10\x00\x00" + bytes(2**20)
 
 

@@ -22,6 +22,8 @@ from hypothesis import strategies as st
 
 from .memory_storage import MemoryStorage
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.fixture(autouse=True, scope="module")
 def no_waiting_for_the_disk():
@@ -96,7 +98,6 @@ def test_a_torn_tail_is_cut_off_wherever_it_is_torn(tmp_path):
     assert seen == sorted(seen) and set(seen) == {0, 1, 3, 4}
 
 
-@pytest.mark.pinned
 def test_a_write_that_is_cut_off_is_logged(tmp_path, caplog):
     segment = written(tmp_path, is_closed=False)
     segment.write_bytes(segment.read_bytes().replace(b"four", b"fous"))
@@ -125,7 +126,6 @@ def test_a_changed_byte_is_found(tmp_path_factory, data):
         assert list(recovered(segment.parent)) == (everything if is_closed else everything[:-1])
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize("damaged", [(b"second", b"third"), (b"first", b"second", b"third")], ids=str)
 def test_damage_in_several_batches_before_a_whole_one_is_no_torn_tail(tmp_path, damaged):
     storage = DiskStorage(tmp_path)
@@ -178,7 +178,6 @@ def test_damage_in_an_older_segment_or_a_missing_one_is_refused(tmp_path):
         DiskStorage(folder).recover()
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize("existing", [".", "data", "data/new", "data/new/n1"])
 @pytest.mark.parametrize("is_relative", [False, True])
 def test_the_path_of_a_new_folder_is_synced_whoever_has_created_it(existing, is_relative, tmp_path, monkeypatch):

@@ -13,7 +13,7 @@ from comitia.impl.runtime import coordination as wire
 from comitia.impl.runtime.clock import Context
 from comitia.impl.runtime.keyvalue import KeyValueStore
 
-pytestmark = pytest.mark.pinned
+pytestmark = pytest.mark.slow
 
 KEYS = "", "a", "b"
 VALUES = "", "1", "\udcff"

@@ -21,8 +21,9 @@ from comitia.impl.runtime.network.requests import Kind, Status
 from .deployment import PATIENCE_SECONDS, deployed
 from .support import run, until
 
+pytestmark = pytest.mark.slow
 
-@pytest.mark.pinned
+
 @pytest.mark.parametrize("protocol", ["pbft", "tendermint"])
 def test_a_byzantine_member_gives_a_client_without_a_key_no_state_and_no_reply(tmp_path, protocol):
     async def main():
@@ -62,7 +63,6 @@ def test_a_byzantine_member_reports_only_to_one_that_has_signed_its_own_report(t
     run(main)
 
 
-@pytest.mark.pinned
 def test_machines_with_copies_of_the_keys_end_up_with_different_ones(tmp_path):
     async def main():
         async with deployed(tmp_path, "pbft", size=1) as cluster:
@@ -89,7 +89,6 @@ def test_machines_with_copies_of_the_keys_end_up_with_different_ones(tmp_path):
     run(main)
 
 
-@pytest.mark.pinned
 def test_every_file_with_values_is_private(tmp_path):
     async def main():
         (tmp_path / "n1.trace").touch()

@@ -25,9 +25,12 @@ from .deployment import PATIENCE_SECONDS, deployed
 from .sites import LAST_RELEASE, unpack_release
 from .support import run, until
 
+pytestmark = pytest.mark.slow
+
 ISOLATED = ["unshare", "--map-root-user", "--net"]
 
 
+@pytest.mark.full
 @pytest.mark.parametrize("protocol", ["raft", "pbft"])
 def test_containers_lose_no_write_in_partitions_and_a_rolling_upgrade(tmp_path, protocol):
     has_tools = all(map(shutil.which, ("unshare", "nsenter", "ip")))
@@ -60,6 +63,7 @@ def test_a_client_keeps_its_own_address_and_tries_a_told_one_besides(tmp_path):
     run(main)
 
 
+@pytest.mark.full(but=["the leader"])
 @pytest.mark.parametrize("source", ["its file", "the leader"])
 def test_a_client_outlives_all_members_that_it_began_with(tmp_path, source, monkeypatch):
     monkeypatch.setattr(client_module, "MEMBERS_SECONDS", PATIENCE_SECONDS * (source == "its file") or 0.01)
@@ -143,6 +147,7 @@ def test_standard_logging_shows_the_fields(tmp_path, caplog):
     assert (caplog.records[0].msg, caplog.records[0].member) == ("cannot reach a member", "n1")
 
 
+@pytest.mark.full
 @pytest.mark.parametrize("protocol", ["raft", "pbft"])
 def test_a_watch_yields_each_new_result_of_a_query(tmp_path, protocol):
     async def main():
@@ -171,6 +176,7 @@ def test_a_watch_yields_each_new_result_of_a_query(tmp_path, protocol):
     run(main)
 
 
+@pytest.mark.full(but=["machine"])
 @pytest.mark.parametrize("note", ["member.json", "upgraded", "machine", "location"])
 def test_a_damaged_note_stops_only_its_own_member(tmp_path, note):
     async def main():

@@ -18,6 +18,8 @@ from comitia.impl.zab.core import ZabCore
 from .deployment import PATIENCE_SECONDS, deployed
 from .support import Counter, run, until
 
+pytestmark = pytest.mark.slow
+
 KEEPING_A_SNAPSHOT = ["paxos", "multipaxos", "zab"]
 """These cores ignore a second snapshot of the same position."""
 LARGE_BYTES = 1
@@ -103,7 +105,15 @@ def adder(cluster):
     return lambda amount: cluster.client.submit(b"%d" % amount)
 
 
-@pytest.mark.pinned("paxos-Counter-unfinished", "paxos-Doubling-finished")
+@pytest.mark.full(
+    but=[
+        "paxos-Counter-unfinished",
+        "paxos-Doubling-finished",
+        "epaxos-Counter-unfinished",
+        "epaxos-Counter-finished",
+        "epaxos-Doubling-unfinished",
+    ]
+)
 @pytest.mark.parametrize("takes_effect", [False, True], ids=["unfinished", "finished"])
 @pytest.mark.parametrize("machine", [Counter, Doubling], ids=["Counter", "Doubling"])
 @pytest.mark.parametrize("protocol", [*KEEPING_A_SNAPSHOT, "raft", "epaxos"])
@@ -118,7 +128,6 @@ def test_any_code_follows_a_stop_right_after_a_background_save(tmp_path, protoco
     assert "the log gives another state" not in caplog.text
 
 
-@pytest.mark.pinned
 def test_a_tail_may_leave_a_state_that_is_too_small_for_a_file(tmp_path):
     async def main():
         async with deployed(tmp_path, "paxos", size=1, machine=Vanishing) as cluster:
@@ -129,7 +138,6 @@ def test_a_tail_may_leave_a_state_that_is_too_small_for_a_file(tmp_path):
     run(main)
 
 
-@pytest.mark.pinned("finished")
 @pytest.mark.parametrize("takes_effect", [False, True], ids=["unfinished", "finished"])
 def test_an_edited_class_follows_a_stop_right_after_a_background_save(tmp_path, takes_effect):
     async def main():
@@ -145,7 +153,7 @@ def test_an_edited_class_follows_a_stop_right_after_a_background_save(tmp_path, 
     run(main)
 
 
-@pytest.mark.pinned("paxos")
+@pytest.mark.full(only=["multipaxos"])
 @pytest.mark.parametrize("protocol", KEEPING_A_SNAPSHOT)
 def test_a_member_restarts_after_a_stop_right_after_a_peers_snapshot(tmp_path, protocol):
     async def main():
@@ -166,7 +174,7 @@ def test_a_member_restarts_after_a_stop_right_after_a_peers_snapshot(tmp_path, p
     run(main)
 
 
-@pytest.mark.pinned("paxos")
+@pytest.mark.full(but=["paxos"])
 @pytest.mark.parametrize("protocol", KEEPING_A_SNAPSHOT)
 def test_a_stop_that_has_stored_a_tail_is_resumed(tmp_path, protocol, caplog):
     """0.9.0 has left such folders."""

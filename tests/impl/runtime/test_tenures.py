@@ -15,7 +15,7 @@ from comitia.impl.runtime import AsyncStore, LeaseExpired, OutcomeUnknown
 from comitia.impl.runtime import coordination as wire
 from comitia.impl.runtime import store as store_module
 
-pytestmark = pytest.mark.pinned
+pytestmark = pytest.mark.slow
 
 TTL = 3.0
 LEASE = 7

@@ -29,6 +29,8 @@ from cryptography.x509.oid import ExtendedKeyUsageOID
 from .certificates import make_tls
 from .support import Service, run, service, until
 
+pytestmark = pytest.mark.slow
+
 
 async def frame(reader) -> bytes:
     (length,) = struct.unpack(">I", await reader.readexactly(4))
@@ -130,6 +132,7 @@ def test_a_bad_message_ends_its_connection_alone(message):
     run(main)
 
 
+@pytest.mark.full
 def test_who_does_not_read_his_answers_is_not_read_from():
     async def main():
         async with service(names=("n1",)) as cluster:
@@ -150,7 +153,6 @@ def test_who_does_not_read_his_answers_is_not_read_from():
     run(main)
 
 
-@pytest.mark.pinned
 def test_with_tls_members_and_clients_prove_themselves(tmp_path, monkeypatch):
     authority, other = trustme.CA(), trustme.CA()
 

@@ -26,6 +26,8 @@ from comitia.impl.zab.core import ZabCore
 from .deployment import PATIENCE_SECONDS, deployed
 from .support import Counter, run, until
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.fixture
 def short_logs(monkeypatch):
@@ -45,6 +47,7 @@ def short_logs(monkeypatch):
         monkeypatch.setattr(module, "CHECKPOINTS", CheckpointPolicy(4, 1000, 0, size_of))
 
 
+@pytest.mark.full
 def test_edited_addresses_count_for_members_that_were_replaced(tmp_path):
     async def main():
         async with deployed(tmp_path, "raft") as cluster:
@@ -68,7 +71,7 @@ def test_edited_addresses_count_for_members_that_were_replaced(tmp_path):
     run(main)
 
 
-@pytest.mark.pinned("paxos")
+@pytest.mark.full(but=["paxos"])
 @pytest.mark.usefixtures("short_logs")
 @pytest.mark.parametrize("protocol", ["raft", "zab", "multipaxos", "paxos", "epaxos"])
 def test_a_damaged_state_file_is_saved_again(tmp_path, protocol, caplog):
@@ -97,6 +100,7 @@ def test_a_damaged_state_file_is_saved_again(tmp_path, protocol, caplog):
     assert "a state file is damaged" in caplog.text
 
 
+@pytest.mark.full(but=["tendermint"])
 @pytest.mark.usefixtures("short_logs")
 @pytest.mark.parametrize("protocol", ["pbft", "tendermint", "hotstuff"])
 def test_a_byzantine_member_fetches_a_copy_of_a_damaged_state_file(tmp_path, protocol):
@@ -121,7 +125,6 @@ def test_a_byzantine_member_fetches_a_copy_of_a_damaged_state_file(tmp_path, pro
     run(main)
 
 
-@pytest.mark.pinned
 def test_a_survey_prefers_a_decided_order_and_names_an_undecided_one(tmp_path):
     def drop_commits(replica):
         deliver, decode = replica._deliver, replica._member._codec.decode
@@ -146,6 +149,7 @@ def test_a_survey_prefers_a_decided_order_and_names_an_undecided_one(tmp_path):
     run(main)
 
 
+@pytest.mark.full(but=["pbft", "tendermint", "epaxos", "paxos"])
 @pytest.mark.usefixtures("short_logs")
 @pytest.mark.parametrize("protocol", PROTOCOLS)
 def test_a_survey_changes_no_file(tmp_path, protocol):

@@ -13,6 +13,8 @@ import msgspec
 import pytest
 from comitia.impl.runtime.classes.values import ValueType
 
+pytestmark = pytest.mark.slow
+
 
 class Colour(Enum):
     RED = "red"
@@ -121,7 +123,6 @@ def send(annotation, value):
     return kind.decode(kind.encode(value, is_exact=True))
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize(("annotation", "wrap"), PLACES)
 def test_an_untyped_value_keeps_its_class_or_is_refused(annotation, wrap):
     for value in KEPT:

@@ -15,6 +15,8 @@ from .board import Board
 from .deployment import PATIENCE_SECONDS, deployed
 from .support import run
 
+pytestmark = pytest.mark.slow
+
 
 async def time_out(watch):
     with pytest.raises(TimeoutError):
@@ -28,6 +30,7 @@ async def next_impatiently(watch):
             return await asyncio.wait_for(anext(watch), 0.2)
 
 
+@pytest.mark.full(but=["raft"])
 @pytest.mark.parametrize("protocol", ["raft", "pbft"])
 def test_a_watch_goes_on_after_a_timeout_until_it_is_closed(tmp_path, protocol):
     async def main():

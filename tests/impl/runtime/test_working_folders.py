@@ -19,7 +19,7 @@ from .certificates import make_tls
 from .deployment import PATIENCE_SECONDS, deployed
 from .support import run
 
-pytestmark = pytest.mark.pinned
+pytestmark = pytest.mark.slow
 
 PR_CAPBSET_DROP = 24
 RIGHTS_TO_IGNORE_MODES = 1, 2

@@ -16,6 +16,8 @@ from comitia.impl.simulator.tendermint.behaviours import BEHAVIOURS as TENDERMIN
 from comitia.impl.simulator.twins import Sides, sides_of, twin_of
 from comitia.impl.tendermint import Authentication, Refusal, Scheme, SymmetricKeyring, evidence_of, is_convincing
 
+pytestmark = pytest.mark.slow
+
 PROTOCOLS = [tendermint, hotstuff]
 NAMES = ["tendermint", "hotstuff"]
 SCENARIOS: dict[str, type[AgreementScenario]] = {
@@ -24,6 +26,27 @@ SCENARIOS: dict[str, type[AgreementScenario]] = {
 }
 
 
+@pytest.mark.full(
+    but=[
+        "tendermint-slow-link",
+        "tendermint-early-timeouts",
+        "tendermint-old-proofs",
+        "tendermint-garbling",
+        "tendermint-long-delays",
+        "hotstuff-slow-link",
+        "hotstuff-none",
+        "hotstuff-silence",
+        "hotstuff-delay",
+        "hotstuff-withholding",
+        "hotstuff-equivocation",
+        "hotstuff-mutation",
+        "hotstuff-twins",
+        "hotstuff-mixed",
+        "hotstuff-staggering",
+        "hotstuff-garbling",
+        "hotstuff-nagging",
+    ]
+)
 @pytest.mark.parametrize("name", tendermint.SCENARIOS)
 @pytest.mark.parametrize("protocol", PROTOCOLS, ids=NAMES)
 def test_correct_replicas_agree_and_go_on(protocol: ModuleType, name: str) -> None:
@@ -45,6 +68,7 @@ def test_every_attack_has_its_behaviours() -> None:
     assert set(TENDERMINT_BEHAVIOURS) == set(HOTSTUFF_BEHAVIOURS) == set(Attack)
 
 
+@pytest.mark.full(but=["hotstuff"])
 @pytest.mark.parametrize("protocol", PROTOCOLS, ids=NAMES)
 def test_forgeries_are_refused(protocol: ModuleType) -> None:
     refusals = sum(
@@ -89,6 +113,7 @@ def find_fork(protocol: ModuleType, first_seed: int, *, across_rounds: bool = Fa
     raise AssertionError("no run has a fork")
 
 
+@pytest.mark.full
 def test_beyond_f_hotstuff_replicas_disagree_and_the_guilty_are_known() -> None:
     run = find_fork(hotstuff, 70010)
     scenario, (one, other) = run.scenario, run.forks[0]
@@ -99,6 +124,7 @@ def test_beyond_f_hotstuff_replicas_disagree_and_the_guilty_are_known() -> None:
     assert accountability.evidence_of(scenario.config, one, one) == ()
 
 
+@pytest.mark.full(but=["tendermint"])
 @pytest.mark.parametrize(
     ("protocol", "seed", "options"),
     [(tendermint, 84278, {}), (hotstuff, 153139, {"is_basic": True}), (hotstuff, 70010, {})],

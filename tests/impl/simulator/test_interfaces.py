@@ -17,6 +17,8 @@ from comitia.model.diagnostics import TraceError
 from ...protocols.runs import validator_of
 from ...protocols.support import replay
 
+pytestmark = pytest.mark.slow
+
 INTERFACES = {"raft": raft, "pbft": pbft, "agreement": agreement, "replication": replication}
 INPUTS = {"raft": get_args(RaftInput), "replication": get_args(replication.Input)}
 QUERIES = {
@@ -65,6 +67,7 @@ def simulations(protocol, intercept):
             yield simulator.simulate(seed, shorter, make_core=core)
 
 
+@pytest.mark.full(only=["raft", "tendermint", "hotstuff"])
 @pytest.mark.parametrize("protocol", PROTOCOLS)
 def test_every_public_input_is_given(protocol):
     unused = set()
@@ -89,6 +92,25 @@ def effect_fields():
             yield pytest.param(protocol, field, id=f"{protocol}-{field.name}")
 
 
+@pytest.mark.full(
+    but=[
+        "raft-persist",
+        "raft-send",
+        "raft-position",
+        "raft-refused",
+        "raft-reads",
+        "raft-outcomes",
+        "pbft-persist",
+        "pbft-apply",
+        "hotstuff-persist",
+        "hotstuff-decided",
+        "hotstuff-evidence",
+        "hotstuff-refused",
+        "zab-send",
+        "zab-restore",
+        "zab-apply",
+    ]
+)
 @pytest.mark.parametrize(("protocol", "field"), list(effect_fields()))
 def test_a_core_that_drops_an_effect_is_noticed(protocol, field):
     dropped = []

@@ -70,6 +70,7 @@ class ClosedForms:
         return self.replies(self.f + 1, times)
 
 
+@pytest.mark.full(only=["6-4"])
 @pytest.mark.parametrize(("sites", "fast_quorum"), [(2, 2), (3, 2), (4, 3), (5, 3), (6, 4)])
 def test_latencies_equal_their_closed_forms(sites: int, fast_quorum: int) -> None:
     chance = random.Random(sites)
@@ -93,6 +94,7 @@ def test_latencies_equal_their_closed_forms(sites: int, fast_quorum: int) -> Non
         }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(3))
 def test_every_client_is_answered_when_detours_are_faster(seed: int) -> None:
     chance = random.Random(seed)
@@ -157,6 +159,7 @@ def run(*arguments: object) -> Result:
     return CliRunner().invoke(measure, list(map(str, arguments)), catch_exceptions=False)
 
 
+@pytest.mark.slow
 def test_the_example_with_another_leader() -> None:
     result = run("--latency", EXAMPLE, "--leader", "tokyo")
     assert result.exit_code == 0
@@ -179,6 +182,7 @@ def test_wrong_use_exits_with_2(arguments: tuple[object, ...], message: str) -> 
     assert (result.exit_code, message in result.output) == (2, True)
 
 
+@pytest.mark.full
 def test_names_of_sites_stay_text_in_the_table_and_the_plot(tmp_path: Path) -> None:
     (tmp_path / "times.csv").write_text(",[red]a[/x],$\\b$ <i>\n[red]a[/x],0,10\n$\\b$ <i>,10,0\n")
     result = run("--latency", tmp_path / "times.csv", "--plot", tmp_path / "plot.svg")

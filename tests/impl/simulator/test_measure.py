@@ -44,6 +44,7 @@ def test_two_commands_at_once(servers: int) -> None:
     assert set(measured.kinds.values()) == {servers - 1}
 
 
+@pytest.mark.slow
 def test_what_a_command_costs() -> None:
     """Messages between servers that tolerate two faults, and delays from the client's call to its result."""
     measured = {one.protocol: (one.cost.messages, one.cost.delays) for one in measure_all(2) if one.faults == 2}
@@ -64,6 +65,7 @@ def test_what_a_command_costs() -> None:
     assert known.items() <= measured.items()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("scheme", Scheme)
 @pytest.mark.parametrize("servers", [4, 5, 7, 10])
 def test_pbft(servers: int, scheme: Scheme) -> None:
@@ -84,6 +86,7 @@ def test_tendermint(servers: int) -> None:
     assert measured.cost.signatures_made == 2 * n + 1 + n
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("servers", [4, 5, 7])
 def test_hotstuff(servers: int) -> None:
     n = servers
@@ -98,6 +101,7 @@ def test_hotstuff(servers: int) -> None:
     assert basic.kinds == {"Proposal": n - 1, "Vote": 3 * (n - 1), "Certificate": 4 * (n - 1)}
 
 
+@pytest.mark.full
 def test_the_table_the_bars_and_the_picture(tmp_path: Path) -> None:
     measured = measure_all(2)
     text = measurement_table(measured)

@@ -253,7 +253,6 @@ def test_bad_settings_are_refused(settings: dict[str, Any]) -> None:
         replace(QUICK, **settings)
 
 
-@pytest.mark.pinned
 def test_a_second_precommit_for_an_earlier_height_is_traced() -> None:
     class Echoes(TendermintCore):
         def _on_vote(self, vote):

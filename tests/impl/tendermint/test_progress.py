@@ -32,6 +32,7 @@ def test_the_precommits_that_ended_a_round_survive_a_restart(restarted: str) -> 
     assert all(cluster.decided())
 
 
+@pytest.mark.slow
 def test_a_replayed_status_does_not_keep_a_replica_from_catching_up() -> None:
     cluster = Cluster(replace(QUICK, max_decisions_sent=1))
     cluster.passes = lambda packet: "a" not in (packet.source, packet.dest)

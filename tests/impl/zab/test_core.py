@@ -263,7 +263,6 @@ def test_a_late_acknowledgement_does_not_end_a_transfer() -> None:
     assert leader.handle([Receipt(Ack("c", "a", 1, 0, 0))]).send == ()
 
 
-@pytest.mark.pinned
 def test_an_override_may_change_the_length_of_the_acknowledgements() -> None:
     class NeedsOneMore(ZabCore):
         def _held_by_quorum(self, acked):

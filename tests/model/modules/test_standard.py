@@ -47,6 +47,7 @@ def known(module: str) -> dict[str, int]:
     return definitions(STANDARD_FOLDER / f"{module}.tla")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("path", TEXTS, ids=lambda path: path.stem)
 def test_a_bundled_module_resolves(path: Path) -> None:
     module = load_module(path)
@@ -56,6 +57,7 @@ def test_a_bundled_module_resolves(path: Path) -> None:
     assert max(map(len, path.read_text(encoding="utf-8").splitlines())) <= 120
 
 
+@pytest.mark.slow
 def test_bundled_modules_depend_only_on_each_other() -> None:
     names = {path.stem for path in TEXTS} | set(BUILT_IN_MODULES)
     for path in TEXTS:

@@ -49,6 +49,7 @@ def run(tmp_path, monkeypatch):
     return invoke
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("markers", ["", "\\* BEGIN TRANSLATION\n\\* END TRANSLATION\n"])
 def test_an_algorithm_is_checked_without_a_translation(run, markers):
     code, output = run("check", text=LOCK.replace("Safe ==", f"{markers}Safe =="))
@@ -63,7 +64,7 @@ def test_places_are_those_of_the_algorithm(run, is_translated):
     assert "Lock.tla:14" in output and "Lock.tla:9:3" in output and "of macro called at line 16" in output
 
 
-@pytest.mark.pinned
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "edit",
     [
@@ -84,7 +85,7 @@ def test_an_outdated_translation_does_not_pass(run, edit):
     assert run("check")[0] != 0
 
 
-@pytest.mark.pinned
+@pytest.mark.slow
 def test_a_difference_that_an_option_of_the_translator_explains_is_a_doubt(run):
     run("translate", text=LOCK)
     code, output = run("check", edit=("fair process", "process"))
@@ -157,7 +158,6 @@ def test_a_right_side_of_several_lines_stays_one_operand(run):
     assert run("check", text=text)[0] == 0
 
 
-@pytest.mark.pinned
 def test_tlc_gets_the_algorithm_instead_of_an_outdated_translation(run, tmp_path):
     assert run("translate", text=LOCK)[0] == 0
     assert run("export", "--out", "out", edit=("owner := 0", "owner := 3"))[0] == 0
@@ -174,6 +174,7 @@ def test_an_export_has_the_translation_and_the_default_value(run, tmp_path):
     assert "defaultInitValue = defaultInitValue" in config.read_text()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("old", "new", "warning"),
     [
@@ -223,6 +224,7 @@ def test_a_lost_marker_is_named(run):
     assert code == 150 and "has no partner" in output
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("option", ["wf", "sf", "wfNext", "noDoneDisjunct"])
 def test_an_option_of_the_official_command_line_is_not_dropped_silently(run, tmp_path, option):
     stated = f"PlusCal options ({option})"
@@ -233,6 +235,7 @@ def test_an_option_of_the_official_command_line_is_not_dropped_silently(run, tmp
     assert (tmp_path / "Lock.old").read_text() == before
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("other", "is_shared"), [("= 2", True), ("\\in 2..3", True), ('= "p"', False), ("= 3", False)])
 def test_a_shared_process_identifier_gives_a_warning(run, other, is_shared):
     text = LOCK.replace("end algorithm", f"process p {other} begin P: skip; end process; end algorithm")

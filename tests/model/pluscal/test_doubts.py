@@ -7,8 +7,6 @@ import pytest
 
 from ...support import needs, run
 
-pytestmark = pytest.mark.pinned
-
 TWINS = "{ process (p = 1) { A: skip; CS: skip } process (q = 2) { B: skip; CS: skip } }"
 LOCALS = "{ process (p = 1) variable n = 0; { A: n := 5 } process (q = 2) variable n = 0; { B: n := 1 } }"
 CALLS = '{ variable x = "idle"; procedure f() { F: return } process (p \\in 1..2) { A: call f(); Critical: %s } }'
@@ -43,6 +41,7 @@ def slips():
     return [label.removeprefix("slip ") for label in result.doubts if label.startswith("slip ")]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("algorithm", "invariant", "subject"),
     [
@@ -78,6 +77,7 @@ def test_a_mistake_is_a_doubt_with_and_without_a_translation(algorithm, invarian
     assert slips() == [subject]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("algorithm", "invariant"),
     [

@@ -21,6 +21,7 @@ rejected 5028e01f rejected rejected 86bf7240 597aaa23 dcc3237b rejected
 """The result of pcal.trans 1.12 for each seed: the checksum of its syntax tree, or - if its translation is invalid."""
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("seed", "expected"), [one for one in enumerate(CHECKSUMS, FIRST_SEED) if one[1] != "-"])
 def test_the_checksum_is_the_official_one(seed, expected):
     source = Source("Main.tla", generate(seed))

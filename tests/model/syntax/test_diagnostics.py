@@ -9,6 +9,8 @@ from comitia.model.diagnostics import ParseError
 from comitia.model.source import Source
 from comitia.model.syntax import parser
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.mark.parametrize("text", ["", " ", "\n", "+", "(", "a b", "/\\", '"', "(*", "a +", "\\", "====", "---- MODULE"])
 def test_very_short_texts_give_a_message(text: str) -> None:

@@ -77,6 +77,7 @@ def test_a_module_is_accepted(name: str) -> None:
     assert lalr.parser().parse(tokens_of(name), "module").name.name == name
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", MODULES)
 def test_mutants_are_rejected_as_by_lark(name: str) -> None:
     rng = random.Random(name)

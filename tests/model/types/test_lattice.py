@@ -5,6 +5,7 @@ from __future__ import annotations
 import pickle
 from typing import Any
 
+import pytest
 from comitia.model.types.enumeration import UNKNOWN, exact_value, universe
 from comitia.model.types.lattice import belongs, join, join_all, leq, meet, without
 from comitia.model.types.text import show
@@ -77,6 +78,7 @@ def test_join_is_monotone(a: Type, b: Type, c: Type) -> None:
     assert leq(join(a, c), join(join(a, b), c))
 
 
+@pytest.mark.slow
 @many
 @given(VALUE_LISTS, TYPES, TYPES)
 def test_inclusion_is_sound(values: list[Any], a: Type, b: Type) -> None:
@@ -105,6 +107,7 @@ def test_meet_contains_the_common_values(values: list[Any], a: Type, b: Type) ->
     assert leq(both, a) or leq(both, b)
 
 
+@pytest.mark.slow
 @many
 @given(VALUE_LISTS, TYPES)
 def test_without_keeps_the_other_values(values: list[Any], t: Type) -> None:
@@ -115,6 +118,7 @@ def test_without_keeps_the_other_values(values: list[Any], t: Type) -> None:
     assert leq(left, t)
 
 
+@pytest.mark.slow
 @many
 @given(st.lists(TYPES, min_size=1, max_size=8))
 def test_widening_is_an_upper_bound(types: list[Type]) -> None:

@@ -34,6 +34,8 @@ from ...differential.generator.unguarded import expressions
 from ...differential.library_expressions import APPLICATIONS, application
 from .search import contradictions
 
+pytestmark = pytest.mark.slow
+
 SPECS = Path(__file__).parent.parent.parent / "testdata" / "specs"
 EXPRESSIONS = 250
 APPLICATIONS_EACH = 4
@@ -70,7 +72,6 @@ def not_of_their_type(texts: list[str], extends: str, folder: Path) -> list[str]
     return wrong
 
 
-@pytest.mark.pinned
 @pytest.mark.sampled(4)
 @pytest.mark.parametrize("seed", range(4))
 def test_random_expressions(seed: int, tmp_path: Path) -> None:
@@ -78,6 +79,7 @@ def test_random_expressions(seed: int, tmp_path: Path) -> None:
     assert not_of_their_type(expressions(1000 + seed, EXPRESSIONS), extends, tmp_path) == []
 
 
+@pytest.mark.full(only=["Functions", "SequencesExt", "Relation", "Graphs"])
 @pytest.mark.parametrize("module", APPLICATIONS)
 def test_applications_of_community_operators(module: str, tmp_path: Path) -> None:
     random = Random(module)
@@ -144,6 +146,9 @@ CHEAP_MODELS = [
 ]
 
 
+@pytest.mark.full(
+    but=["hotstuff/basic-with-commit-quorum", "hotstuff/basic-views-with-newer-than-lock", "multipaxos/live"]
+)
 @pytest.mark.parametrize("model", one_for_each_module(catalog(), CHEAP_MODELS))
 def test_a_model_of_the_catalog(model: CatalogModel) -> None:
     types, states, wrong = contradictions(load_problem(find_target(model.name)), STATES // 10)

@@ -25,6 +25,7 @@ TESTS = (
 )
 
 
+@pytest.mark.slow
 @given(st.lists(entries, min_size=LONG_SEQUENCE, max_size=40), changes)
 @settings(deadline=None, derandomize=True)
 def test_any_history_of_versions(first: list[Value], steps: list[tuple[int, int, list[Value]]]) -> None:

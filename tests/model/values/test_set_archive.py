@@ -33,6 +33,7 @@ def _tests(random: Random, n: int) -> list[tuple[str, Value, str]]:
     return random.sample([*tests, ("by", model_value("n0"), "="), ("type", 1, "="), ("type", 1, "<")], 2)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(12))
 def test_each_lookup_finds_archived_elements(seed: int) -> None:
     random = Random(seed)

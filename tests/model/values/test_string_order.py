@@ -65,7 +65,7 @@ def test_strings_of_a_trace_are_ranked_as_they_are_read() -> None:
     assert show(from_itf({"#set": list("qwertz")})) == '{"q", "w", "e", "r", "t", "z"}'
 
 
-@pytest.mark.pinned
+@pytest.mark.slow
 @pytest.mark.usefixtures("compiler")
 def test_the_compiled_engine_creates_strings_in_the_same_order(tmp_path: Path) -> None:
     problem = model_with_strings(tmp_path, JOBS + "Inv == n < 2")
@@ -80,6 +80,7 @@ def test_the_compiled_engine_creates_strings_in_the_same_order(tmp_path: Path) -
     assert not resumed.warnings
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("compiler")
 def test_a_search_that_creates_strings_checks_properties_early(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(Run, "first_early_check", 5)
@@ -89,6 +90,7 @@ def test_a_search_that_creates_strings_checks_properties_early(tmp_path: Path, m
     assert compiled.stats.distinct == interpreted.stats.distinct < 13
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("compiler")
 def test_strings_that_a_temporal_property_creates_reach_the_interpreter(tmp_path: Path) -> None:
     body = r"""Init == x = {} /\ n = 0

@@ -123,6 +123,7 @@ def test_mixed_kinds_have_no_order() -> None:
         ordered(frozenset({1, "a"}))
 
 
+@pytest.mark.slow
 @given(st.lists(INTEGERS, max_size=5))
 def test_sorting_by_key_is_sorting_by_comparison(values: list) -> None:
     try:

@@ -19,6 +19,8 @@ from comitia.checker.commands.compat import check, flags
 from comitia.checker.commands.compat.main import main
 from comitia.checker.results.check_result import CheckResult
 
+pytestmark = pytest.mark.slow
+
 MODULE = """---- MODULE M ----
 EXTENDS Naturals, TLC
 CONSTANT P

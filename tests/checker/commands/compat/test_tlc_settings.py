@@ -13,6 +13,8 @@ from comitia.model.diagnostics import InputError
 
 from ...interpreted.support import new_registers
 
+pytestmark = pytest.mark.slow
+
 PAGE = (Path(__file__).parents[4] / "docs/reference/tlc.md").read_text(encoding="utf-8")
 ROWS = [
     (name, treatment, notes)

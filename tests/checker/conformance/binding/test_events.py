@@ -118,6 +118,7 @@ def observations_text(bound):
     return ", ".join(parts)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("table", "text_of"), [(STEPS, steps_text), (OBSERVATIONS, observations_text)])
 def test_an_event_is_bound_alike_whatever_precedes_it(table, text_of, tmp_path):
     subject = small_subject(tmp_path, SPEC, MAPPING)
@@ -134,6 +135,7 @@ def test_an_event_is_bound_alike_whatever_precedes_it(table, text_of, tmp_path):
             assert list(map(text_of, binder.events())) == [first_text, text] * 2
 
 
+@pytest.mark.slow
 def test_events_that_share_their_data_are_bound_as_if_they_did_not(tmp_path):
     rows = [(line, text) for line, text in STEPS if text != "error"]
     trace = small_trace(*(line for line, _ in rows))

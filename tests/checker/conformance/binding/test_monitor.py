@@ -54,6 +54,7 @@ PROPERTIES = {
 }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("formula", PROPERTIES)
 def test_a_property_fails_at_the_first_state_that_refutes_it(formula, tmp_path):
     subject = small_subject(tmp_path, SPEC + formula, 'properties = ["Other", "P"]')

@@ -14,6 +14,8 @@ from ....protocols.pbft_events import SPEC, log, written
 from ....support import worded
 from ..small_specs import small_subject, small_trace, small_validator
 
+pytestmark = pytest.mark.slow
+
 STEPS = r"""VARIABLE x
 Init == x = 0
 Rule(k) == k < 1
@@ -38,7 +40,6 @@ def waiver(rule, where):
     return f"{rule} = {{ reason = 'known', where = '{where}' }}"
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize("form", FORMS)
 @pytest.mark.parametrize("event_where", [None, "a >= 0", "b = 0 \\/ 1 \\div (b - 1) >= 0"])
 def test_a_rule_is_waived_exactly_where_its_condition_holds(form, event_where, tmp_path):
@@ -62,7 +63,6 @@ def test_a_rule_is_waived_exactly_where_its_condition_holds(form, event_where, t
             assert bool(subject.steps(subject.action("Lacking"), (0,))((x,), (a,))) == (a < 1)
 
 
-@pytest.mark.pinned
 def test_each_waiver_has_its_own_condition_and_uses(tmp_path):
     mapping = f"[waivers]\n{waiver('Rule', 'b = 1')}\n{waiver('Other', 'b < 2')}"
     validator = small_validator(tmp_path, STEPS % (r"Both(a) /\ Set(b)", "TRUE"), mapping)
@@ -74,7 +74,6 @@ def test_each_waiver_has_its_own_condition_and_uses(tmp_path):
     assert run((3, 0)).verdict is run((3, 2)).verdict is Verdict.DOES_NOT_CONFORM
 
 
-@pytest.mark.pinned
 def test_a_condition_is_not_evaluated_for_a_step_that_obeys_the_rule(tmp_path):
     where = r"2 \div a = 1"
     mapping = f"[waivers]\n{waiver('Rule', where)}"
@@ -121,7 +120,6 @@ def judge(script, name="run.ndjson", **settings):
     return Judge(SPEC, Path("m.toml"), hint_seconds=0, order="lines", **settings)(written(Path(name), log(script)))
 
 
-@pytest.mark.pinned
 def test_a_narrow_waiver_covers_its_fault_and_no_other(folder):
     write_mapping()
     assert 'VoteOnce = { reason = "…" }' in judge(KNOWN).text
@@ -136,13 +134,11 @@ def test_a_narrow_waiver_covers_its_fault_and_no_other(folder):
     assert "the rest of the run conforms" in judge(f"{KNOWN}, p b 0 y", continues=True).text
 
 
-@pytest.mark.pinned
 def test_a_report_names_the_rule_that_is_not_waived(folder):
     write_mapping(waiver("VoteOnce", 'i = "b"'))
     assert judge(f"{DECIDED}, p b 0 y").rules == ["PrepareProposed"]
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize(
     ("name", "is_excused"),
     [("idle-1.log", True), ("slow/a.log", True), ("a.log", False), ("idle-1/a.log", False), ("not-idle-1.log", False)],
@@ -156,7 +152,6 @@ def test_only_named_runs_are_excused_from_at_end(name, is_excused, folder):
     assert not (is_excused and result.warnings)
 
 
-@pytest.mark.pinned
 def test_an_excuse_covers_nothing_else(folder):
     write_mapping('HasDecided = { runs = ["*"], reason = "no quorum" }')
     assert judge("pp a 0 x, pp a 0 y").exit_code == 1
@@ -168,7 +163,6 @@ def test_an_excuse_covers_nothing_else(folder):
     assert result.exit_code == 1 and "before `DigestsDiffer` holds" in result.output, result.output
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize("where", ["i = 1", "At(1, seq) = {}"], ids=["in the condition", "in a definition"])
 def test_a_condition_that_cannot_be_evaluated_is_a_mapping_error(where, folder):
     write_mapping(waiver("CommitOnQuorum", "view = 0"), waiver("VoteOnce", where))
@@ -177,7 +171,6 @@ def test_a_condition_that_cannot_be_evaluated_is_a_mapping_error(where, folder):
     assert "`where` of the waiver `VoteOnce` cannot be evaluated for SendPrePrepare" in result.text
 
 
-@pytest.mark.pinned
 def test_an_error_behind_a_waived_rule_is_not_blamed_on_the_condition(tmp_path):
     body = STEPS % (r"Rule(a) /\ Set(1 \div b)", "TRUE")
     validator = small_validator(tmp_path, body, f"[waivers]\n{waiver('Rule', 'a = 1')}")
@@ -185,7 +178,6 @@ def test_an_error_behind_a_waived_rule_is_not_blamed_on_the_condition(tmp_path):
     assert (result.end.rule, result.judged) == ("Rule", 0)
 
 
-@pytest.mark.pinned
 def test_an_empty_at_end_gets_a_warning_and_keeps_the_check(folder):
     Path("m.toml").write_text(f'extends = "{SPEC}"\nat_end = []')
     result = judge(DECIDED)

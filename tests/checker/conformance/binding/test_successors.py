@@ -46,6 +46,7 @@ NEXT_ACTIONS = [
 ]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("next_action", NEXT_ACTIONS)
 def test_an_action_has_the_steps_of_next_that_call_it(next_action, tmp_path):
     subject = small_subject(tmp_path, SPEC + next_action)
@@ -118,6 +119,7 @@ def mail_states(messages):
     return [(net, got) for net in (elements, PersistentSet.of(elements)) for got in (0, 1)]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("guard", "next_action"),
     [
@@ -164,6 +166,7 @@ def test_an_index_finds_the_same_open_arguments_as_a_scan(guard, next_action, tm
                 assert {got for _, got in found} == expected and len(found) == len(expected)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("given", [(), (0,)])
 @pytest.mark.parametrize(
     ("condition", "sizes"),

@@ -5,7 +5,7 @@ import json
 import comitia
 import pytest
 
-pytestmark = pytest.mark.pinned
+pytestmark = pytest.mark.slow
 
 SPEC = r"""---- MODULE Store ----
 EXTENDS Integers, Sequences

@@ -88,7 +88,7 @@ Either = { any = ["Up", "Reset"] }"""
         ("Up Up Reset Twice Reset Up", {}),
         ("Up Twice Reset Reset", {"Rule": (1, 2), "Low": (1, 2)}),
         ("Jump Jump Jump Up Twice Reset Jump Jump Up", {"Rule": (3, 4), "Low": (2, 3)}),
-        pytest.param("Up Up Either Up Up Either", {}, marks=pytest.mark.pinned),
+        ("Up Up Either Up Up Either", {}),
     ],
 )
 def test_the_events_that_need_a_waiver_are_counted(actions, uses, is_divided, tmp_path):

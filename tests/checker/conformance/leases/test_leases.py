@@ -33,6 +33,7 @@ def test_the_mapping_is_short() -> None:
     assert set(tomllib.loads(MAPPING.read_text())["log"]) == {"event", "node", "order", "ignore"}
 
 
+@pytest.mark.full(only=["no fencing"])
 @pytest.mark.parametrize("bug", BUGS)
 def test_a_bug_is_found(tmp_path: Path, bug: str) -> None:
     for seed in range(5):
@@ -46,6 +47,7 @@ def test_a_bug_is_found(tmp_path: Path, bug: str) -> None:
     assert {one["event"]["title"] for one in refused} == {expected}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("bug", [None, "same token"])
 def test_the_log_is_validated_while_it_is_written(tmp_path: Path, bug: str | None) -> None:
     run(tmp_path / "run.log", 0, bug)
@@ -59,6 +61,7 @@ def test_the_log_is_validated_while_it_is_written(tmp_path: Path, bug: str | Non
     assert live["exit_code"] == (1 if bug else 0)
 
 
+@pytest.mark.slow
 def test_mutations_show_the_one_value_that_the_mapping_does_not_check(tmp_path: Path) -> None:
     run(tmp_path / "run.log", 0)
     arguments = ["validate", str(tmp_path / "run.log"), "--spec", str(SPEC), "--mutations", "200", "--json", "-"]

@@ -29,7 +29,6 @@ def doubts(tmp_path):
     return read
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize(
     ("text", "settings", "labels"),
     [

@@ -44,7 +44,6 @@ def bundled(spec, settings, lines):
     return judge(spec, f'extends = "{spec}"\n[log]\n{settings}', lines)
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize(
     ("settings", "more", "key"),
     [
@@ -72,7 +71,6 @@ def test_a_duplicate_key_is_refused_only_if_it_is_read(settings, more, key):
     assert key is None or f"the key `{key}` occurs twice" in result.text
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize(
     ("wrote", "more", "code"),
     [
@@ -88,7 +86,6 @@ def test_parameters_and_conditions_read_their_keys(wrote, more, code):
     assert result.exit_code == code and ("occurs twice" in result.text) == bool(code), result.text
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize(
     ("line", "code"),
     [
@@ -112,7 +109,6 @@ def test_json_in_text_may_have_duplicates(data, code):
     assert result.exit_code == code, result.text
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize(
     ("pattern", "line"),
     [
@@ -124,7 +120,7 @@ def test_other_lines_with_duplicates_can_be_ignored(pattern, line):
     assert lock(f"ignore = ['{pattern}']", GRANTED, line).exit_code == 0
 
 
-@pytest.mark.pinned
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("spec", "old", "new", "code"),
     [
@@ -142,6 +138,7 @@ def test_the_protocols_read_their_keys(spec, old, new, code):
     assert result.exit_code == code and ("occurs twice" in result.text) == bool(code), result.text
 
 
+@pytest.mark.full(but=["dict-pbft/PBFTGeneral"])
 @pytest.mark.parametrize("spec", RUNS)
 @pytest.mark.parametrize("form", [dict, json.dumps])
 def test_a_root_holds_the_lines_of_a_protocol(spec, form):
@@ -153,7 +150,6 @@ def test_a_root_holds_the_lines_of_a_protocol(spec, form):
     assert result.exit_code == 0 and result.data["ignored_names"] == {"(no event name)": 1}, result.text
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize(
     ("text", "code"),
     [(WROTE % "", 0), ("got " + GRANTED, 1), (GRANTED[:-9], 2), (GRANTED * 2, 2), (WROTE % r', "a": "\ud800"', 2)],
@@ -163,7 +159,6 @@ def test_text_in_a_root_is_judged_or_refused_despite_ignore(text, code):
     assert result.exit_code == code and ("JSON in `m` is damaged" in result.text) == (code == 2), result.text
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize(
     ("settings", "outer", "text", "code"),
     [
@@ -185,7 +180,6 @@ def test_damaged_text_in_a_root_is_skipped_only_if_it_is_no_event(settings, oute
     assert result.exit_code == code and ("JSON in `m` is damaged" in result.text) == (code == 2), result.text
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize("field", ["token", "m.token"])
 @pytest.mark.parametrize(("outer", "inner", "code"), [(2, 1, 0), (1, 2, 1)])
 def test_the_value_in_a_root_replaces_the_loggers(field, outer, inner, code):
@@ -195,7 +189,6 @@ def test_the_value_in_a_root_replaces_the_loggers(field, outer, inner, code):
     assert result.exit_code == code, result.text
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize(("outer", "inner", "code"), [("INFO", 3, 1), (3, "INFO", 1), ("DEBUG", 3, 0)])
 def test_only_admits_a_line_by_either_value_of_a_key(outer, inner, code):
     second = {"level": outer, "m": json.loads(GRANTED) | {"level": inner}}
@@ -203,6 +196,7 @@ def test_only_admits_a_line_by_either_value_of_a_key(outer, inner, code):
     assert lock('root = "m"\nonly = { level = "INFO" }', *lines).exit_code == code
 
 
+@pytest.mark.full(but=["pbft/PBFTGeneral-firstView"])
 @pytest.mark.parametrize(("spec", "key"), [("raft/RaftGeneral", "log"), ("pbft/PBFTGeneral", "firstView")])
 def test_only_keys_in_the_root_count_as_misspellings(spec, key):
     def reports_key(outer, inner):
@@ -223,6 +217,7 @@ def test_the_hint_for_a_partial_match_gives_a_pattern_that_works():
     assert lock('ignore = ["*starting on *"]', *lines).exit_code == 0
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("field", ["token", "m.token"])
 def test_a_root_does_not_change_the_mutation_score(field):
     def score(result):

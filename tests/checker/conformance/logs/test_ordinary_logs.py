@@ -73,7 +73,7 @@ def only_strings(event):
     return json.dumps({key: value if type(value) is str else json.dumps(value) for key, value in event.items()})
 
 
-@pytest.mark.pinned
+@pytest.mark.slow
 @pytest.mark.parametrize(("script", "rules"), [(CORRECT, []), (EARLY, ["CommitOnQuorum"])], ids=["correct", "early"])
 def test_the_time_before_the_json_orders_a_run(script, rules):
     result = judge_run(TIMED, script)
@@ -85,7 +85,6 @@ def test_a_missing_time_names_the_cure():
     assert "the line has no field `ts`" in text and "set `pattern`" in text
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize(
     ("line", "code", "message"),
     [
@@ -111,7 +110,7 @@ def test_a_prefix_never_hides_an_event(line, code, message):
     assert result.exit_code == code and message in result.text, result.text
 
 
-@pytest.mark.pinned
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("voted", "executed", "code"),
     [("61293075", "61293075", 0), ("1.50", "1.50", 0), ("1", "1.0", 1), ("0", "-0", 1), ("12", '"12"', 0)],
@@ -122,7 +121,7 @@ def test_a_digest_of_digits_stays_as_it_is_written(voted, executed, code):
     assert judge(PBFT, 'format = "logfmt"', map(logfmt, events)).exit_code == code
 
 
-@pytest.mark.pinned
+@pytest.mark.slow
 def test_a_mapping_may_still_read_a_number_from_the_field_state():
     lines = [f"{logfmt(event)} state=1" for event in pbft_events(CORRECT)]
     assert judge(PBFT, 'format = "logfmt"\nonly = { state = 1 }', lines).exit_code == 0
@@ -150,7 +149,6 @@ def test_text_fields_keep_the_digits_of_any_specification():
         assert run(f'{settings}\ntext_fields = ["h"]', "event=read h=12.0").exit_code == 1
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize(("count", "code"), [(0, 2), (1, 1)])
 def test_digits_for_a_string_do_not_hide_another_wrong_value(count, code):
     Path("Store.tla").write_text(
@@ -168,12 +166,11 @@ LEADER = {"event": "state", "node": "a", "term": 1, "vote": "a", "role": "leader
 LOCKED = [{"event": "granted", "client": "c1", "token": 1}]
 
 
-@pytest.mark.pinned
 def test_a_mapping_may_translate_the_string_in_deferred():
     assert judge(RAFT, "[values]\ntrue = true", [json.dumps(FOUNDER | {"deferred": "true"})]).exit_code == 0
 
 
-@pytest.mark.pinned
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("spec", "events", "names", "code"),
     [
@@ -201,7 +198,6 @@ def test_the_hints_lead_to_reading_a_logger_of_strings(spec, events, names, code
     assert result.exit_code == code and set(listed) == (names or {"term", "index", "voters"}), result.text
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize(
     ("key", "text"), [("replicas", "[a, b, c, d]"), ("seq", "01"), ("seq", "1,0"), ("seq", "1.5"), ("seq", "true")]
 )
@@ -212,7 +208,6 @@ def test_a_string_that_is_no_json_of_the_right_type_is_malformed(key, text):
     assert ("log JSON text" in result.text) == (key == "replicas")
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize(("text", "code"), [('{"t": 1}', 0), ('{"t": 2}', 1), ('{"t": 2, "t": 1}', 2)])
 def test_json_text_may_be_nested(text, code):
     settings = 'json_fields = ["ctx.m"]\nobserve = { token = "ctx.m.t" }'
@@ -234,6 +229,7 @@ def test_a_setting_without_a_meaning_is_an_error(settings, message):
     assert result.exit_code == 2 and message in result.text, result.text
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("form", "voters", "settings", "cure"),
     [
@@ -254,7 +250,7 @@ def test_a_deep_root_is_suggested():
     assert judge(PBFT, 'root = "record.extra"', lines).exit_code == 0
 
 
-@pytest.mark.pinned
+@pytest.mark.slow
 @pytest.mark.parametrize(("settings", "has_doubt"), [("", True), ('order = "nodes"', False)])
 def test_logs_without_any_order_cast_a_doubt(settings, has_doubt):
     result = judge_run(f'run = "folder"\n{settings}', EARLY)
@@ -262,6 +258,7 @@ def test_logs_without_any_order_cast_a_doubt(settings, has_doubt):
     assert ("doubt: the logs have no timestamps" in result.text) == result.data["no_times"] == has_doubt
 
 
+@pytest.mark.slow
 def test_a_job_explains_each_doubt_once():
     write_mapping(PBFT, 'run = "folder"')
     Path("runs").mkdir()
@@ -272,7 +269,7 @@ def test_a_job_explains_each_doubt_once():
     assert result.stdout.startswith("2 traces: 2 inconclusive\n") and result.stdout.count("(order logs)") == 2
 
 
-@pytest.mark.pinned
+@pytest.mark.slow
 @pytest.mark.parametrize("order", ["", 'order = "nodes"'])
 def test_a_refusal_without_any_order_names_each_suspect(order):
     """Replica a commits correctly, but waits for the vote that b logs after its own fault."""
@@ -289,7 +286,6 @@ WROTE = '{"event": "wrote", "client": "c2", "token": 1}'
 CONTEXT = r"pattern = '^\[.*\] (\{.*?\} )?'"
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize(
     ("settings", "rest", "column", "message"),
     [
@@ -312,6 +308,7 @@ def test_an_array_in_logfmt_may_have_a_space_in_a_string():
     assert judge(PBFT, 'format = "logfmt"', lines).exit_code == 0
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("script", "code"), [(CORRECT, 0), (EARLY, 1)], ids=["correct", "early"])
 def test_the_instant_of_log4j2_orders_a_log(script, code):
     events = [

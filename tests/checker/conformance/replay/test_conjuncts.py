@@ -159,6 +159,7 @@ def changed(random, variable, value, padding):
     return function({further_key: 0} | entries | {node: random.randrange(3)})
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("claim", "padding"),
     [*((claim, 0) for claim in PLAIN + SETS + LOGS), *((LOGS[at], LONG_SEQUENCE) for at in (0, 2, 6, 8, 14, 19))],

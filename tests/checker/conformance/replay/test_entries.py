@@ -69,6 +69,7 @@ def search_of(folder, action, events, spec=SPEC):
     return Search(subject, Binder(subject, trace).events(), [], None)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("action", "events"),
     [

@@ -67,7 +67,7 @@ def plain(state):
     return (x, *(f[f[0][node]] for node in "ab"))
 
 
-@pytest.mark.pinned
+@pytest.mark.slow
 def test_the_search_finds_the_longest_prefix_and_its_states(validator, runs):
     for trace, answer, verdict in runs:
         searches = []
@@ -84,6 +84,7 @@ def test_the_search_finds_the_longest_prefix_and_its_states(validator, runs):
             assert result.refused is trace.events[answer.deepest]
 
 
+@pytest.mark.full(only=["temporal property-partial", "total-partial", "all-total"])
 def test_the_reported_behaviour_is_one_that_matches(validator, rules, runs):
     for trace, _, _ in runs[1::2]:
         searches = []
@@ -112,6 +113,7 @@ def note(seen, *arguments):
     seen.append(arguments)
 
 
+@pytest.mark.slow
 def test_a_search_can_be_repeated_up_to_each_state_before_a_refusal(validator, runs):
     for trace, answer, _ in runs[:6:2]:
         searches = []
@@ -123,6 +125,7 @@ def test_a_search_can_be_repeated_up_to_each_state_before_a_refusal(validator, r
             assert (len(seen), seen[-1][2]) == (answer.deepest + 1, state)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("has_times", [True, False])
 def test_segments_give_the_same_verdict(validator, runs, has_times):
     for trace, answer, verdict in runs[has_times::3]:
@@ -133,6 +136,7 @@ def test_segments_give_the_same_verdict(validator, runs, has_times):
         assert result.silent == len(result.silent_steps)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("has_times", [True, False])
 def test_a_sweep_confirms_only_a_true_refusal(validator, runs, has_times, monkeypatch):
     monkeypatch.setattr(sweep, "STRIDE", 2)
@@ -151,6 +155,7 @@ def test_a_sweep_confirms_only_a_true_refusal(validator, runs, has_times, monkey
             assert is_confirmed == (claimed == answer.deepest)
 
 
+@pytest.mark.slow
 def test_a_step_limit_never_turns_into_a_wrong_verdict(validator, runs, monkeypatch):
     monkeypatch.setattr(sweep, "STEPS_PER_EVENT", 2)
     for number, (trace, _, verdict) in enumerate(runs[:3]):
@@ -203,6 +208,7 @@ UndefinedAtFirst == 1 \div x = 1"""
 UP = {"action": "Up"}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("is_divided", [False, True])
 @pytest.mark.parametrize(
     ("mapping", "first"),
@@ -309,6 +315,7 @@ LateBack.sequence = ["Never?", "Back"]
 """
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("options", "ways"),
     [

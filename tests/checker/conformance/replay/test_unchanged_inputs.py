@@ -30,7 +30,6 @@ def checks(folder, mapping):
     return Invariants(Subject(load_module(folder / "M.tla"), parse_mapping(Source("M.trace.toml", mapping)), trace))
 
 
-@pytest.mark.pinned
 @pytest.mark.parametrize(
     ("mapping", "state", "broken"),
     [

@@ -10,6 +10,8 @@ import pytest
 from ....tools.runner import ROOT, read_log
 from .comparison import RELEASES
 
+pytestmark = pytest.mark.slow
+
 REGRESSIONS = {
     0: "the code has changed (its files)",
     3: "cannot be downgraded",
@@ -39,7 +41,7 @@ def findings(tmp_path, release, seeds, *options):
     return {int(seed): outcome["finding"] for seed, outcome in outcomes.items()}
 
 
-@pytest.mark.pinned("0.6.0", "0.8.0", "0.10.0")
+@pytest.mark.full(but=["0.6.0", "0.8.0", "0.10.0"])
 @pytest.mark.parametrize(
     ("release", "seeds"),
     [
@@ -57,10 +59,12 @@ def test_an_upgraded_cluster_serves_what_its_release_has_served(tmp_path, releas
     assert findings(tmp_path, release, seeds) == dict.fromkeys(seeds, "")
 
 
+@pytest.mark.full
 def test_these_seeds_show_the_regressions_of_a_release(tmp_path):
     for seed, finding in findings(tmp_path, "0.4.0", REGRESSIONS, "--candidate", "0.5.0").items():
         assert REGRESSIONS[seed] in finding
 
 
+@pytest.mark.full
 def test_a_seed_shows_the_doubled_rows_of_0_6_0(tmp_path):
     assert "notes of n1" in findings(tmp_path, "0.5.0", [DOUBLED_ROWS], "--candidate", "0.6.0")[DOUBLED_ROWS]

@@ -21,6 +21,8 @@ from .releases import Release, load
 from .thresholds import set_thresholds
 from .world import World, use_cheap_signatures
 
+pytestmark = pytest.mark.slow
+
 PATIENCE_SECONDS = 60
 MAX_COMMANDS = 70
 LARGE_STATE_BYTES = 700
@@ -152,7 +154,6 @@ def simulate(release: Release, protocol: str, size: int, folder: Path) -> tuple[
     return "", world.counts
 
 
-@pytest.mark.pinned
 @pytest.mark.filterwarnings("ignore:.*fork")
 @pytest.mark.parametrize("is_alone", [False, True], ids=["cluster", "alone"])
 @pytest.mark.parametrize("protocol", PROTOCOLS)

@@ -17,6 +17,8 @@ from .promises import PROMISES
 from .releases import PREVIOUS_COMMITS
 from .replacements import CASES
 
+pytestmark = pytest.mark.slow
+
 ROOT = Path(__file__).parents[4]
 
 
@@ -38,20 +40,20 @@ def seeds_between(first: str, last: str) -> tuple[str, ...]:
     return "--first", str(PROMISES.index(first)), "--count", str(PROMISES.index(last) - PROMISES.index(first) + 1)
 
 
-@pytest.mark.pinned
 def test_all_protocols_keep_their_promises(tmp_path):
     outcomes = simulate(tmp_path / "out", "--count", "2")
     assert [outcome["failure"] for outcome in outcomes] == [""] * 2 * len(PROTOCOLS)
     assert {"partition", "power loss", "operation"} <= {event for one in outcomes for event in one["counts"]}
 
 
-@pytest.mark.pinned("multipaxos")
+@pytest.mark.full(but=["multipaxos"])
 @pytest.mark.parametrize("protocol", [name for name in PROTOCOLS if name != "raft"])
 def test_a_disturbed_replacement_loses_no_write(tmp_path, protocol):
     outcomes = simulate(tmp_path / "out", protocol, "--replacements", "--count", str(len(CASES)))
     assert [outcome["failure"] for outcome in outcomes] == [""] * len(CASES)
 
 
+@pytest.mark.full
 def test_a_seed_repeats_its_run_and_a_campaign_resumes(tmp_path):
     (first,) = simulate(tmp_path / "one", "raft", "--first", "1")
     with (tmp_path / "one").open("ab") as file:
@@ -61,6 +63,7 @@ def test_a_seed_repeats_its_run_and_a_campaign_resumes(tmp_path):
     assert (again["digest"], again["failure"]) == (first["digest"], "")
 
 
+@pytest.mark.full
 @pytest.mark.parametrize(
     ("fix", "protocol", "first"),
     [("wiped-members", "multipaxos", 22), ("edited-node-lists", "raft", 51)],
@@ -75,6 +78,7 @@ def test_the_bug_behind_a_reverted_fix_is_found(tmp_path, fix, protocol, first):
     assert any(words in failure for words in ("are lost", "not linearizable", "diverged", "same state")), failure
 
 
+@pytest.mark.full
 @pytest.mark.parametrize(
     ("fix", "first", "symptoms"),
     [
@@ -88,47 +92,46 @@ def test_the_earlier_designs_of_sessions_and_leases_fail(tmp_path, fix, first, s
     assert any(words in last["failure"] for words in symptoms), last
 
 
-@pytest.mark.pinned("raft")
+@pytest.mark.full(but=["raft"])
 @pytest.mark.parametrize("protocol", ["raft", "pbft", "epaxos"])
 def test_the_promises_of_sessions_and_leases(tmp_path, protocol):
     outcomes = simulate(tmp_path / "out", protocol, "--promises", "--count", str(len(PROMISES)))
     assert {PROMISES[one["seed"]]: one["failure"] for one in outcomes} == dict.fromkeys(PROMISES, "")
 
 
-@pytest.mark.pinned
 def test_clients_follow_only_a_successor_that_has_every_write(tmp_path):
     promises = "calls_watches_and_locks_follow_replacements", "no_client_follows_a_loss_of_writes"
     outcomes = simulate(tmp_path / "out", "pbft", "epaxos", "--promises", *seeds_between(*promises))
     assert [outcome["failure"] for outcome in outcomes] == [""] * 6
 
 
-@pytest.mark.pinned
 def test_a_pbft_replica_leaves_its_view_only_with_a_quorum(tmp_path):
     promises = "a_member_that_starts_first_takes_part", "a_dead_leader_is_replaced_in_time"
     outcomes = simulate(tmp_path / "out", "pbft", "--promises", *seeds_between(*promises))
     assert [outcome["failure"] for outcome in outcomes] == [""] * 3
 
 
-@pytest.mark.pinned
 def test_a_stranded_pbft_replica_is_reported_and_cured(tmp_path):
     promises = "stranded_members_that_lag_are_cured", "only_a_stranded_member_says_so"
     outcomes = simulate(tmp_path / "out", "pbft", "--promises", *seeds_between(*promises))
     assert [outcome["failure"] for outcome in outcomes] == [""] * 2
 
 
-@pytest.mark.pinned("83aad4af")
+@pytest.mark.full(but=["83aad4af"])
 @pytest.mark.parametrize("commit", PREVIOUS_COMMITS)
 def test_a_rolling_upgrade_loses_nothing(tmp_path, commit):
     outcomes = simulate(tmp_path / "out", "raft", "pbft", "--upgrade", commit)
     assert [(one["failure"], one["counts"]["upgrade"] >= 3) for one in outcomes] == [("", True)] * 2
 
 
+@pytest.mark.full
 @pytest.mark.parametrize("protocol", ["raft", "pbft"])
 def test_classes_change_their_code(tmp_path, protocol):
     outcomes = simulate(tmp_path / "out", protocol, "--classes", "--count", "2")
     assert [outcome["failure"] for outcome in outcomes] == [""] * 2
 
 
+@pytest.mark.full
 @pytest.mark.parametrize(
     ("fix", "protocol", "first", "symptoms"),
     [
@@ -143,13 +146,13 @@ def test_wrong_code_shows_without_its_check(tmp_path, fix, protocol, first, symp
     assert any(symptom in failure for symptom in symptoms), failure
 
 
-@pytest.mark.pinned
 def test_acknowledged_calls_keep_their_effect_through_edits(tmp_path):
     outcomes = simulate(tmp_path / "out", "raft", "pbft", "--edits", "--count", "3")
     assert [outcome["failure"] for outcome in outcomes] == [""] * 6
     assert any("clean stop, calls unapplied" in outcome["counts"] for outcome in outcomes)
 
 
+@pytest.mark.full
 def test_an_edit_rewrites_unapplied_calls_without_the_wait(tmp_path):
     outcomes = simulate(tmp_path / "out", "raft", "--edits", "--count", "6", "--revert", "unapplied-calls")
     assert any("(100, 93)" in outcome["failure"] for outcome in outcomes), outcomes

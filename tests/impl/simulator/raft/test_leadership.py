@@ -15,6 +15,7 @@ def simulate_leases(core=RaftCore):
             simulate(seed, mix, make_core=core)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("core", [WithoutLeaseEndingOnTransfer, WithoutLoyalty, WithoutLeaseLimit])
 def test_a_broken_lease_is_noticed(core):
     with pytest.raises(OracleViolation, match="lease violated"):

@@ -31,6 +31,7 @@ for name in SCENARIOS:
 """
 
 
+@pytest.mark.full
 def test_runs_are_byte_identical_in_processes_that_hash_differently() -> None:
     digests = set()
     for hash_seed in ("0", "1", "4242"):
@@ -44,10 +45,12 @@ def test_runs_are_byte_identical_in_processes_that_hash_differently() -> None:
     assert digests == {here}
 
 
+@pytest.mark.slow
 def test_another_seed_gives_another_run() -> None:
     assert len({tuple(simulate(seed).trace_lines) for seed in range(5)}) == 5
 
 
+@pytest.mark.full(but=["reordering"])
 @pytest.mark.parametrize("scenario", SCENARIOS)
 def test_every_seed_keeps_every_guarantee(scenario: str) -> None:
     seeds = SEEDS_OF_DEFAULT if scenario == "default" else SEEDS_OF_OTHERS
@@ -55,6 +58,7 @@ def test_every_seed_keeps_every_guarantee(scenario: str) -> None:
         assert simulate(seed, scenario).acknowledged >= 1
 
 
+@pytest.mark.slow
 def test_the_default_scenario_reaches_every_action_and_more_than_one_leader() -> None:
     runs = [simulate(seed) for seed in range(5)]
     events = [json.loads(line) for run in runs for line in run.trace_lines[1:]]

@@ -10,6 +10,8 @@ from ....protocols.services import assert_campaign_passes, find_failure
 from .fixed_leader import PROTOCOL
 from .seeded import SEEDED
 
+pytestmark = pytest.mark.slow
+
 
 def test_all_is_well_with_a_correct_protocol() -> None:
     assert_campaign_passes(PROTOCOL, runs=15)
