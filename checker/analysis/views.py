@@ -1,7 +1,12 @@
-"""Proves a VIEW sound if it only omits variables that no guard, kept variable or checked formula reads.
+r"""Proves a VIEW sound if it only omits variables that no guard, kept variable or checked formula reads.
 
 Two states that agree on the kept variables then have the same steps, to states that agree again, and satisfy the same
 formulas. As with a proved symmetry, the merged states may still differ in an evaluation error of an omitted variable.
+
+The subscript of `WF_vars(A)` or `[][A]_vars` does read an omitted variable: it asks whether a step changes it. After
+`seen' = seen \cup {x}` or `last' = x`, the answer depends on the old value, so a step may count for fairness in one of
+the merged states and not in the other. After `log' = Append(log, x)` or `count' = count + 1`, it does not. So formulas
+may have such subscripts and actions if all omitted variables are *accumulators*, which steps only append or add to.
 """
 
 from __future__ import annotations
@@ -11,10 +16,16 @@ from collections.abc import Iterable
 from ...model.problem import Problem
 from ...model.semantics import ir
 from ...model.semantics.substitute import unfold
+from ..operators import native_of
 from .conjuncts import variables_of
 from .problem import AnalysedProblem
 from .reachable import definition_of, nodes_of, searched
 from .repeatable import deciding_uses, literal_key
+
+STATISTICS = ("queue", "distinct", "generated", "diameter", "stats")
+"""The questions of TLCGet whose answers a VIEW changes."""
+ACCUMULATING = ("Append", r"\o", "+", "-")
+"""The operators for which `Op(a, x) = a` and `Op(a, x) = Op(a, y)` do not depend on a."""
 
 
 class _IsRead(Exception):
@@ -31,16 +42,23 @@ def is_view_proved(program: AnalysedProblem) -> bool:
     if any(literal_key(use.node) != "level" for use in deciding_uses(program, searched(problem))):
         return False
     kept = _whole_variables(problem, problem.view.expr)
-    omitted = _Omitted(program, {variable.index for variable in problem.module.variables if variable not in kept})
+    indices = {variable.index for variable in problem.module.variables if variable not in kept}
     properties = *problem.initial_properties, *problem.action_properties, *problem.temporal_properties
-    formulas = (*problem.invariants, *properties, *problem.constraints, *problem.action_constraints)
+    named = (*problem.invariants, *properties, *problem.constraints, *problem.action_constraints)
+    formulas = [*(formula.expr for formula in named), *(problem.fairness if problem.temporal_properties else ())]
+    omitted = _Omitted(program, indices)
     try:
-        omitted.require_unread(formula.expr for formula in formulas)
-        omitted.require_unread(problem.fairness if problem.temporal_properties else ())
+        omitted.require_unread(formulas)
         omitted.assigned_by(problem.next)
     except _IsRead:
-        return False
+        return all(map(_Accumulators(program, indices).is_independent, (*formulas, problem.next)))
     return True
+
+
+def reads_statistics(program: AnalysedProblem, formula: ir.Node) -> bool:
+    """Test whether a formula depends on the counts of the search. A VIEW is then part of its meaning."""
+    uses = deciding_uses(program, [formula])
+    return any(use.name == "TLCGet" and literal_key(use.node) in STATISTICS for use in uses)
 
 
 def omits_variables(problem: Problem) -> bool:
@@ -122,3 +140,67 @@ class _Omitted:
         nodes = nodes_of(self._program, value)
         asserts = any(isinstance(node, ir.Builtin) and node.operator.name == "Assert" for node in nodes)
         return operator == "=" and not asserts and not self._program.analysis.facts(value).impure
+
+
+class _Accumulators:
+    """The variables that a VIEW omits, by their indices, where formulas may ask how a step has extended them."""
+
+    def __init__(self, program: AnalysedProblem, indices: set[int]) -> None:
+        self._program = program
+        self._indices = indices
+        self._cache: dict[ir.Node, bool] = {}
+
+    def _occur_in(self, node: ir.Node) -> bool:
+        return not self._indices.isdisjoint(self._program.analysis.facts(node).reads)
+
+    def is_independent(self, node: ir.Node) -> bool:
+        """Test whether an expression depends only on the kept variables, and on what a step adds to the others."""
+        if node not in self._cache:
+            self._cache[node] = not self._occur_in(node) or self._has_independent_parts(node)
+        return self._cache[node]
+
+    def _has_independent_parts(self, node: ir.Node) -> bool:
+        match node:
+            case ir.Fairness() | ir.ActionSubscript():
+                return self._is_subscript(node.subscript) and self.is_independent(node.action)
+            case ir.Unchanged():
+                return self._is_subscript(node.expr)
+            case ir.Builtin(args=(ir.Prime(expr=ir.VariableRef(variable=variable)), value)):
+                is_assignment = node.operator.name == "=" and variable.index in self._indices
+                return is_assignment and self._extends(value, variable)
+            case ir.Let():
+                return self.is_independent(node.body)
+            case ir.Call():
+                return (body := self._body(node)) is not None and self.is_independent(body)
+            case ir.VariableRef() | ir.OperatorRef():
+                return False
+            case _:
+                return all(map(self.is_independent, ir.children(node)))
+
+    def _is_subscript(self, node: ir.Node) -> bool:
+        """Test whether an expression holds the omitted variables only as they are, within tuples and records."""
+        if isinstance(node, ir.VariableRef) or not self._occur_in(node):
+            return True
+        if isinstance(node, ir.Tuple | ir.Record):
+            return all(map(self._is_subscript, ir.children(node)))
+        return (body := self._body(node)) is not None and self._is_subscript(body)
+
+    def _extends(self, value: ir.Node, variable: ir.Variable) -> bool:
+        """Test whether a value is that of a variable, with any additions that read no omitted variable."""
+        match value:
+            case ir.VariableRef():
+                return value.variable is variable
+            case ir.Builtin(args=(old, addition)) if value.operator.name in ACCUMULATING:
+                return self._extends(old, variable) and not self._occur_in(addition)
+            case ir.If():
+                branches = value.then, value.otherwise
+                return not self._occur_in(value.condition) and all(self._extends(each, variable) for each in branches)
+            case _:
+                return (body := self._body(value)) is not None and self._extends(body, variable)
+
+    def _body(self, node: ir.Node) -> ir.Node | None:
+        """Return the body of a called definition, with any arguments that read an omitted variable put in."""
+        definition = definition_of(self._program, node)
+        if not isinstance(node, ir.Call) or definition is None or definition.is_recursive or native_of(definition):
+            return None
+        return unfold(node, definition) if any(map(self._occur_in, node.args)) else definition.body

@@ -154,6 +154,12 @@ class Behaviours:
         is_stuck[self.graph.sources[is_taken]] = False
         return [self.reached[int(number)] for number in spread(np.flatnonzero(is_stuck), most)]
 
+    def merges_nothing(self, initial: int) -> bool:
+        """Test whether the graph has so many initial states, and each step's successor equals its stored target."""
+        columns = map(self._column, range(len(self.program.problem.module.variables)))
+        is_exact = all(np.array_equal(column[self.ends], column[self.graph.targets]) for column in columns)
+        return is_exact and len(self.graph.initial) == initial
+
     def placed(self, search: SearchRecord, number: int) -> int:
         """Return the index in `search.states` of this graph's state `number`. Only subclasses change the number."""
         return number

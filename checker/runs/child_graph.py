@@ -56,7 +56,13 @@ class ChildGraph:
             self._with_renamings = OrbitQuestions(fairness, orbits, unit.names)
 
     def queries(self) -> GraphQueries:
-        return GraphQueries(self._behaviours_for, self._ever_holds, self._has_behaviour, self._stuck_states)
+        return GraphQueries(
+            self._behaviours_for,
+            self._ever_holds,
+            self._has_behaviour,
+            self._stuck_states,
+            merges_nothing=lambda initial: self._stored_graph().merges_nothing(initial),
+        )
 
     def _ask_child(self, branch: Branch) -> RenamedLasso | Candidate | None:
         """Ask the child for a behaviour that satisfies a branch.

@@ -40,7 +40,7 @@ def doubts_before_search(problem: Problem, *, may_lack_behaviour: bool) -> Itera
             yield Notice(WarningKind.EMPTY, text, "behaviour", cure="name a SPECIFICATION in the configuration")
         return
     # A configuration that names no formula asks for the deadlock check alone. Without one, nobody has asked for that.
-    if not ((problem.check_deadlock and problem.config_file) or _has_formula(problem)):
+    if not ((problem.check_deadlock and problem.config_file) or has_formula(problem)):
         text = f"the model checks no invariant{' or property' if problem.check_deadlock else ', property or deadlock'}"
         cure = "name an INVARIANT or a PROPERTY in a configuration, or give `--invariant`"
         yield Notice(WarningKind.EMPTY, text, "formulas", cure=cure)
@@ -111,7 +111,7 @@ def _is_false(problem: Problem, formula: ir.Expr) -> bool:
     return any(isinstance(part, ir.Literal) and part.value is False for part in ir.conjoined(formula))
 
 
-def _has_formula(problem: Problem) -> bool:
+def has_formula(problem: Problem) -> bool:
     """Test whether anything besides a deadlock can fail the check of a model's behaviours, such as an Assert."""
     properties = problem.initial_properties, problem.action_properties, problem.temporal_properties
     if any([problem.invariants, *properties, problem.possible, problem.postconditions, problem.goals]):

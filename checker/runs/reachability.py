@@ -13,7 +13,7 @@ from ...model.semantics import ir
 from ...model.semantics.operators import LANGUAGE_OPERATORS
 from ...model.structs import replace
 from ...model.values.order import isolated
-from ...model.warning_kinds import Notice, WarningKind
+from ...model.warning_kinds import Doubt, Notice, WarningKind
 from ..control.interface import Interrupted
 from ..results.check_result import CheckResult, SymmetryUse, Verdict
 from ..targets.settings import strings_in
@@ -34,11 +34,16 @@ def with_witnesses(result: CheckResult, problem: Problem, search: Callable[[Prob
         if outcome.verdict in REACHED:
             witnesses = (*result.witnesses, (goal.name, outcome.counterexample))
             result = replace(result, witnesses=witnesses, possible=(*result.possible, (goal.name, True)))
-        elif outcome.verdict is Verdict.PASS:
+        elif outcome.verdict is Verdict.PASS and not _doubts_reduction(outcome, problem):
             result = _unreachable(result, problem, goal, outcome.symmetry)
         else:
             result = undecided(result, goal)
     return result
+
+
+def _doubts_reduction(outcome: CheckResult, problem: Problem) -> bool:
+    """Test whether a VIEW or SYMMETRY may have hidden the goal, and the user has not accepted that doubt."""
+    return any(each.doubt is Doubt.REDUCTION and each.label not in problem.accepted for each in outcome.warnings)
 
 
 def assumes_more(outcome: CheckResult, check: CheckResult) -> bool:

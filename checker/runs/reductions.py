@@ -5,6 +5,9 @@ model is searched again without each reduction that is not proved. If that *seco
 doubt remains. An acceptance excuses this doubt, but never the search. A symmetry that can hide only evaluation errors
 is searched for them, but leaves no doubt.
 
+The VIEW is part of the meaning of a temporal property that reads the search's counts. So the second search omits that
+property, but checks all others. It also decides each _POSSIBLE predicate that the first search has never seen TRUE.
+
 Neither proof covers evaluation errors, in another order of a set or in an omitted variable. A small sample of the
 unreduced model looks for those (`interpreted/unreduced.py`).
 """
@@ -12,15 +15,16 @@ unreduced model looks for those (`interpreted/unreduced.py`).
 from __future__ import annotations
 
 from collections.abc import Callable
+from functools import reduce
 from typing import TYPE_CHECKING
 
-from ...model.problem import Problem
+from ...model.problem import NamedExpr, Problem
 from ...model.structs import replace
 from ...model.values.limits import ValueTooLarge
 from ...model.warning_kinds import Notice, WarningKind
 from ..analysis.reachable import searched
 from ..analysis.repeatable import deciding_uses, literal_key, unrepeatable_uses
-from ..analysis.views import is_view_proved, omits_variables
+from ..analysis.views import is_view_proved, omits_variables, reads_statistics
 from ..compiled.optimise.effects import Dependence, dependence_of_search
 from ..control.interface import PROVED, TRUST, Interrupted, Limits, Options
 from ..interpreted.action_warnings import IDLE
@@ -29,8 +33,10 @@ from ..interpreted.runtime import EVALUATION_FAILURES
 from ..interpreted.unreduced import PROVED_STATES, UnreducedSample
 from ..liveness.plan import atoms
 from ..results.check_result import CheckResult, Verdict
+from .doubts import has_formula
 from .errors import locate_failure, verdict_of
 from .hunted import hidden_by, refutes
+from .reachability import undecided
 
 if TYPE_CHECKING:
     from .run import Run
@@ -43,8 +49,6 @@ DEPTH_FACTOR = 2
 EXTRA_DEPTH = 100
 """The second search also gives up beyond this multiple of the first one's depth, plus these levels. A VIEW often omits
 a history, whose states would grow without bound."""
-STATISTICS = ("queue", "distinct", "generated", "diameter", "stats")
-"""The questions of TLCGet whose answers a VIEW changes."""
 NEVER = (*IDLE, WarningKind.NEVER_TRUE, WarningKind.FALSE_PREMISE, WarningKind.UNTESTED)
 """The kinds of warnings about what a search has never seen."""
 
@@ -57,12 +61,19 @@ def settled(run: Run, passed: CheckResult, search: Search) -> CheckResult:
     if not reductions:
         return passed
 
-    def doubted(reason: str) -> CheckResult:
-        harmless = {"SYMMETRY"} if run.symmetry.hides_only_errors else set()
-        remaining = (_doubt(keyword, name, reason) for keyword, name in reductions.items() if keyword not in harmless)
-        return replace(passed, warnings=(*passed.warnings, *remaining))
+    def doubted(reason: str, second: CheckResult | None = None) -> CheckResult:
+        doubts = [_doubt(keyword, name, reason) for keyword, name in doubtful_reductions(run).items()]
+        result = _with_possible_of(second, replace(passed, warnings=(*passed.warnings, *doubts)))
+        missing = [goal for goal in run.problem.possible if (goal.name, False) in result.possible]
+        if missing and all(doubt.label in run.problem.accepted for doubt in doubts):
+            return _impossible(run, result)
+        return reduce(undecided, missing, result)
 
-    if not _is_repeatable(run.program) or _has_unrepeatable_property(run) or _has_impure_view(run, reductions):
+    if (
+        not _is_repeatable(run.program)
+        or _has_unrepeatable_property(run, reductions)
+        or _has_impure_view(run, reductions)
+    ):
         return doubted("the model has effects that a search without it cannot repeat")
     try:
         second = search(*_second_search(run, passed, keeps_view="VIEW" not in reductions))
@@ -76,30 +87,53 @@ def settled(run: Run, passed: CheckResult, search: Search) -> CheckResult:
     if refutes(second) and not isinstance(second.error, ValueTooLarge):
         return _refuted(run, passed, second)
     if second.verdict is Verdict.PASS:
-        return _confirmed(passed, second)
+        return _confirmed(run, _with_possible_of(second, passed), second)
     if second.error is not None:
         return doubted(f"the search without it has failed: {second.error.message}")
-    return doubted("the model is too large to search without it")
+    if second.verdict is Verdict.ASSUMPTION and (second.violated, False) in passed.possible:
+        return _impossible(run, _with_possible_of(second, passed))
+    return doubted("the model is too large to search without it", second)
+
+
+def doubtful_reductions(run: Run) -> dict[str, str]:
+    """Return the unproved reductions that may hide more than an evaluation error."""
+    harmless = {"SYMMETRY"} if run.symmetry.hides_only_errors else set()
+    return {keyword: name for keyword, name in _unproved_reductions(run).items() if keyword not in harmless}
 
 
 def _unproved_reductions(run: Run) -> dict[str, str]:
     """Return the names of the reductions that may merge states which behave differently, by their keywords."""
     problem = run.problem
     reductions: dict[str, str] = {}
-    if problem.view is not None and not (is_view_proved(run.program) or _reads_statistics(run.program)):
+    if problem.view is not None and not (is_view_proved(run.program) or _serves_only_statistics(run)):
         reductions["VIEW"] = problem.view.name
     if problem.symmetry is not None and run.symmetry.is_doubtful and run.options.symmetry != TRUST:
         reductions["SYMMETRY"] = problem.symmetry.name
     return reductions
 
 
-def _reads_statistics(program: Program) -> bool:
-    """Test whether a temporal property depends on the counts of the search. The VIEW is then part of its meaning.
+def _on_statistics(run: Run) -> list[NamedExpr]:
+    """Return the temporal properties that read the counts of the search."""
+    return [formula for formula in run.problem.temporal_properties if reads_statistics(run.program, formula.expr)]
 
-    An invariant does not count. It usually just limits the search, and must not excuse the VIEW for the others.
-    """
-    uses = deciding_uses(program, (formula.expr for formula in program.problem.temporal_properties))
-    return any(use.name == "TLCGet" and literal_key(use.node) in STATISTICS for use in uses)
+
+def _serves_only_statistics(run: Run) -> bool:
+    """Test whether a property reads the counts of the search, and the VIEW can have hidden nothing from the others."""
+    if not _on_statistics(run):
+        return False
+    return run.has_merged_nothing or not (run.problem.check_deadlock or has_formula(_unreduced(run, keeps_view=False)))
+
+
+def _with_possible_of(second: CheckResult | None, result: CheckResult) -> CheckResult:
+    """Add the _POSSIBLE predicates that were TRUE in the second search."""
+    reached = {name for name, was_true in second.possible if was_true} if second is not None else set()
+    return replace(result, possible=tuple((name, was_true or name in reached) for name, was_true in result.possible))
+
+
+def _impossible(run: Run, passed: CheckResult) -> CheckResult:
+    """Return the failure of the first _POSSIBLE predicate that was never TRUE."""
+    missing = next(name for name, was_true in passed.possible if not was_true)
+    return replace(passed, verdict=Verdict.ASSUMPTION, violated=missing, warnings=run.all_warnings(), untested=())
 
 
 def _doubt(keyword: str, name: str, reason: str) -> Notice:
@@ -115,9 +149,11 @@ def _is_repeatable(program: Program) -> bool:
     return not (is_ordered and any(unrepeatable_uses(program, searched(program.problem))))
 
 
-def _has_unrepeatable_property(run: Run) -> bool:
+def _has_unrepeatable_property(run: Run, reductions: dict[str, str]) -> bool:
     """Test whether a temporal property could mean something else in another search. A state's level is its own."""
-    uses = deciding_uses(run.program, (atom.expr for atom in atoms(run.obligations())))
+    omitted = set() if "SYMMETRY" in reductions else {formula.expr for formula in _on_statistics(run)}
+    obligations = (obligation for obligation in run.obligations() if obligation.expr not in omitted)
+    uses = deciding_uses(run.program, (atom.expr for atom in atoms(obligations)))
     return any(literal_key(use.node) != "level" for use in uses)
 
 
@@ -127,15 +163,20 @@ def _has_impure_view(run: Run, reductions: dict[str, str]) -> bool:
     return "VIEW" in reductions and view is not None and bool(run.program.analysis.facts(view.expr).impure)
 
 
-def _second_search(run: Run, passed: CheckResult, *, keeps_view: bool) -> tuple[Problem, Limits, Options]:
+def _unreduced(run: Run, *, keeps_view: bool) -> Problem:
     problem = run.problem
+    omitted = {formula.expr for formula in _on_statistics(run)}
     # A postcondition describes the first search, whose counts it may read.
-    unreduced = replace(
+    return replace(
         problem,
         view=problem.view if keeps_view else None,
+        temporal_properties=[formula for formula in problem.temporal_properties if formula.expr not in omitted],
         postconditions=[],
         entry=f"{problem.entry} unreduced",  # keeps the check's own translation in the cache
     )
+
+
+def _second_search(run: Run, passed: CheckResult, *, keeps_view: bool) -> tuple[Problem, Limits, Options]:
     limits = Limits(MOST_STATES, DEPTH_FACTOR * passed.stats.depth + EXTRA_DEPTH, MOST_SECONDS)
     # With the same counters, most of the C++ is that of the first search, and is not compiled again.
     options = Options(
@@ -145,14 +186,20 @@ def _second_search(run: Run, passed: CheckResult, *, keeps_view: bool) -> tuple[
         symmetry=PROVED,
         is_second_search=True,
     )
-    return unreduced, limits, options
+    return _unreduced(run, keeps_view=keeps_view), limits, options
 
 
-def _confirmed(passed: CheckResult, second: CheckResult) -> CheckResult:
+def _confirmed(run: Run, passed: CheckResult, second: CheckResult) -> CheckResult:
     """Return a pass that the second search has confirmed. That one knows better what never happens."""
-    kept = (warning for warning in passed.warnings if warning.kind not in NEVER or warning in second.warnings)
+    omitted = {formula.name for formula in _on_statistics(run)}
+
+    def is_refuted(warning: Notice) -> bool:
+        return warning.kind in NEVER and warning.subject not in omitted and warning not in second.warnings
+
+    kept = (warning for warning in passed.warnings if not is_refuted(warning))
     new = (warning for warning in second.warnings if warning.doubt and warning not in passed.warnings)
-    return replace(passed, warnings=(*kept, *new), untested=second.untested, unreduced_states=second.stats.distinct)
+    untested = (*second.untested, *((name, reason) for name, reason in passed.untested if name in omitted))
+    return replace(passed, warnings=(*kept, *new), untested=untested, unreduced_states=second.stats.distinct)
 
 
 def _refuted(run: Run, passed: CheckResult, second: CheckResult) -> CheckResult:

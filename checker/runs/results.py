@@ -28,10 +28,13 @@ from ..results.check_result import UNNAMED_ACTION, ActionReport, CheckResult, St
 from .errors import verdict_of
 
 
-def with_possible(program: Program, result: CheckResult, is_symmetric: Callable[[], bool]) -> CheckResult:
+def with_possible(
+    program: Program, result: CheckResult, *, is_symmetric: Callable[[], bool], is_searched_again: Callable[[], bool]
+) -> CheckResult:
     """Add to the result which of the configuration's _POSSIBLE predicates were TRUE at least once.
 
-    If the search or simulation ran to its end and one was never TRUE, the check fails.
+    If the search or simulation ran to its end and one was never TRUE, the check fails, unless a second search without
+    the VIEW or SYMMETRY is to decide that.
     """
     coverage = program.coverage
     possible = program.problem.possible
@@ -43,7 +46,7 @@ def with_possible(program: Program, result: CheckResult, is_symmetric: Callable[
     missing = [name for name, was_true in outcomes if not was_true]
     is_simulated = result.verdict is Verdict.INCOMPLETE and result.stats.behaviours is not None
     has_ended = result.verdict is Verdict.PASS or is_simulated
-    if not missing or not has_ended:
+    if not missing or not has_ended or is_searched_again():
         return result
     if is_symmetric():
         warning = Notice(

@@ -300,6 +300,8 @@ class Run(OpenModel):
         """A violation that was found beside the search, if any. `_conclude` merges it into the result."""
         self.findings = Findings(keeps_going=options.keep_going)
         """The violations that the attempts have found. `_conclude` adds those that the result lacks."""
+        self.has_merged_nothing = False
+        """True if the graph of a passing search has shown that its VIEW has identified only equal states."""
         self._obligations: list[Obligation] | None = None
         self._ignores_symmetry = False
         self._assumptions_hold = False
@@ -721,7 +723,12 @@ class Run(OpenModel):
         """
         self.findings.keep(violations)
         result = self._base_result(verdict, stats, violations)
-        result = with_possible(self.program, result, is_symmetric=lambda: self.symmetry.is_doubtful)
+        result = with_possible(
+            self.program,
+            result,
+            is_symmetric=lambda: self.symmetry.is_doubtful,
+            is_searched_again=lambda: bool(stats.distinct) and self._doubts_reduction(),
+        )
         progress = self.program.progress
 
         # An exit at the very last state leaves nothing unexplored, and so does not spoil the verdict.
@@ -733,6 +740,11 @@ class Run(OpenModel):
         if result.verdict is Verdict.PASS and result.unchecked:
             result = replace(result, verdict=Verdict.INCOMPLETE)
         return result
+
+    def _doubts_reduction(self) -> bool:
+        from .reductions import doubtful_reductions
+
+        return self.options.seeks_doubts and bool(doubtful_reductions(self))
 
     def with_reports(self, result: CheckResult, search: SearchRecord, *, has_all_hits: bool = True) -> CheckResult:
         """Add the requested coverage and `--why` reports, vacuity warnings and arguments of edges to a result.

@@ -17,6 +17,7 @@ from ...model.config_warnings import repeats_fairness
 from ...model.diagnostics import EvaluationError, SpecError
 from ...model.warning_kinds import Doubt, Notice, WarningKind
 from ..analysis.repeatable import unrepeatable_uses
+from ..analysis.views import reads_statistics
 from ..control.interface import SearchFailed
 from ..interpreted.program import Program, State
 from ..interpreted.runtime import EVALUATION_FAILURES
@@ -118,7 +119,17 @@ class TemporalCheck:
 
         if is_passed:
             self._warn_of_random_draws(names)
+        if is_passed and run.options.seeks_doubts and run.problem.view is not None:
+            self._note_merges(graph)
         return violations
+
+    def _note_merges(self, graph: GraphQueries) -> None:
+        """Find out whether the VIEW has merged different states, if a property has needed the whole graph anyway."""
+        run = self._run
+        if any(reads_statistics(run.program, obligation.expr) for obligation in run.obligations()):
+            stats = self._search.stats
+            initial = stats.generated - sum(generated for generated, _ in stats.actions.values())
+            run.has_merged_nothing = graph.merges_nothing(initial)
 
     def _warn_of_random_draws(self, names: str) -> None:
         run = self._run
