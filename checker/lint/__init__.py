@@ -9,7 +9,6 @@ warnings that need a search, such as that of an action that is never enabled, co
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterable, Iterator
 from typing import TYPE_CHECKING, TypeGuard
 
@@ -60,17 +59,21 @@ def mistaken_names(problem: Problem, *claimed: ir.Expr, is_proof: bool = False) 
     outline = Outline(problem, [Behaviour("Next", [problem.init], problem.next)])
     formulas = [*claimed, *(formula for formula, _ in problem.formulas())]
     checked = {node.span for node in outline.nodes(*formulas) if _is_string(node, problem)}
-    if not checked and not problem.module.algorithms:
+    if not (checked or problem.module.algorithms or problem.assigned):
         return []
-    from .strings import Flow, impossible_strings, is_type_invariant, misspelt_strings, mistaken_values
+    from .strings import Flow, impossible_strings, is_type_invariant, misspelt_strings
+    from .values import Suspects
 
+    suspects = Suspects(outline, formulas)
+    if not (checked or problem.module.algorithms or suspects):
+        return []
     given = _strings_of_constants(problem)
     if is_proof:  # a lemma must exclude the unreachable states that the types allow
         types = (definition.body for definition in outline.definitions.values() if is_type_invariant(definition))
         given |= _strings_in(problem, types)
     with prepared_interpreter():
         flow = Flow(outline, [*claimed, *_claims(problem)])
-        pitfalls = [*_mistaken_labels(outline, flow, formulas), *mistaken_values(outline, flow, formulas)]
+        pitfalls = [*_mistaken_labels(outline, flow, formulas), *suspects.mistaken_values(flow)]
         similar = misspelt_strings(outline, flow)
         findings = [(span, warning) for span, warning in similar if span in checked and warning.subject not in given]
         misspelt = {warning.subject for _, warning in findings}
@@ -112,11 +115,15 @@ def _mistaken_labels(outline: Outline, flow: Flow, formulas: list[ir.Expr]) -> I
 
 
 def _strings_of_constants(problem: Problem) -> set[str]:
-    """Return the strings within the sets and expressions of the configuration. A whole value acts as a literal."""
+    """Return the strings within the sets of the configuration, which may be generous. Any other acts as a literal."""
+    from .strings import names_in
+
     values = [*problem.constants.values(), *problem.overrides.values()]
-    strings = _strings_in(problem, (value.body for value in values if isinstance(value, ir.Definition)))
-    texts = (text for text in problem.assigned.values() if not re.fullmatch(r'"[^"]*"', text))
-    return strings | set(re.findall(r'"([^"]*)"', " ".join(texts)))
+    nodes = list(nodes_of(problem, *(value.body for value in values if isinstance(value, ir.Definition))))
+    values += [node.value for node in nodes if isinstance(node, ir.Literal)]
+    listed = {name for value in values if isinstance(value, frozenset) for name in names_in(value)}
+    enumerated = _strings_in(problem, (node for node in nodes if isinstance(node, ir.SetEnumeration)))
+    return enumerated | {name for name in listed if isinstance(name, str)}
 
 
 def _strings_in(problem: Problem, roots: Iterable[ir.Node]) -> set[str]:

@@ -54,6 +54,7 @@ FINAL_LABELS = ("Done", "Error")
 KEYS = ""
 """Stands in a path of fields for the domain of a function."""
 
+Name = str | ModelValue
 Part = tuple[ir.Node, tuple[str, ...]]
 """An expression, and the fields that are then selected from its value."""
 
@@ -64,12 +65,16 @@ class _Origins:
 
     strings: dict[str, Span] = field(default_factory=dict)
     variables: set[ir.Variable] = field(default_factory=set)
-    configured: dict[str | ModelValue, str] = field(default_factory=dict)
-    """The strings and model values that the configuration gives, each with the name of its constant."""
+    configured: set[Name] = field(default_factory=set)
+    """The strings and model values within the values of the configuration."""
     is_open: bool = False
     """True if the value can also come from a constant, a file or a computation."""
     is_computed: bool = False
     """True if it can be a string that is read from a file, or put together."""
+
+    @property
+    def names(self) -> set[Name]:
+        return {*self.strings, *self.configured}
 
 
 class Flow:
@@ -114,8 +119,8 @@ class Flow:
                     self._sources[local].append(node.set)
             elif isinstance(node, ir.Update):
                 self._sources[node.at] = []  # The old value is an origin of the EXCEPT already.
-            elif isinstance(node, ir.Call) and isinstance(node.target, ir.Definition):
-                for parameter, argument in zip(node.target.params, node.args, strict=True):
+            elif isinstance(node, ir.Call) and (definition := definition_of(self._problem, node)):
+                for parameter, argument in zip(definition.params, node.args, strict=True):
                     self._sources[parameter].append(argument)
 
     def _find_assignments(
@@ -176,14 +181,18 @@ class Flow:
         match node:
             case ir.Call(target=ir.Constant() | ir.Definition() as name) if self._is_configured(name):
                 value = self._problem.resolve(name)
-                origins.configured |= dict.fromkeys(_atoms_of(value), name.name)
+                origins.configured.update(names_in(value))
                 if isinstance(value, str):
                     origins.strings.setdefault(value, node.span)
+                elif isinstance(value, ir.Definition):
+                    yield value.body, path
                 origins.is_open = True
                 yield from ((argument, path) for argument in node.args)
             case ir.Literal(value=str(text)):
                 earlier = origins.strings.get(text, node.span)
                 origins.strings[text] = min(node.span, earlier, key=attrgetter("line", "column"))
+            case ir.Literal(value=value):
+                origins.configured.update(names_in(value))
             case ir.FunctionApplication(arg=ir.Literal(value=str(name))):
                 # `r.name` is the same as `r["name"]`.
                 yield node.function, (name, *path)[:MAX_FIELD_DEPTH]
@@ -213,7 +222,7 @@ class Flow:
                 yield from ((part, path) for part in self._values(node, origins))
 
     def _is_configured(self, name: ir.Constant | ir.Definition) -> bool:
-        return not isinstance(self._problem.resolve(name), ir.Constant | ir.Definition)
+        return self._problem.resolve(name) is not name
 
     def _values(self, node: ir.Node, origins: _Origins) -> list[ir.Node]:
         """Return the expressions whose values an expression can have or contain.
@@ -259,13 +268,13 @@ class Flow:
         return ir.children(node)
 
 
-def _atoms_of(value: object) -> Iterator[str | ModelValue]:
+def names_in(value: object) -> Iterator[Name]:
     """Yield the strings and model values in a value of a configuration."""
     if isinstance(value, str | ModelValue):
         yield value
     elif isinstance(value, frozenset):
         for element in value:
-            yield from _atoms_of(element)
+            yield from names_in(element)
 
 
 def is_assertion(node: ir.Node) -> bool:
@@ -345,40 +354,6 @@ def impossible_strings(outline: Outline, flow: Flow, formulas: Sequence[ir.Node]
                     compared.strings[text],
                     advice.as_doubt(Doubt.SLIP, "correct the string, or remove the comparison"),
                 )
-
-
-def mistaken_values(outline: Outline, flow: Flow, formulas: Sequence[ir.Node]) -> Iterator[Finding]:
-    """Yield a doubt for each value of the configuration that only resembles a string with which it is compared."""
-    problem = outline.problem
-    values = {atom for value in (*problem.constants.values(), *problem.overrides.values()) for atom in _atoms_of(value)}
-    # Following the other side is slow, so select the few strings that can matter first.
-    literals = {node.value for node in outline.nodes(*formulas) if isinstance(node, ir.Literal)}
-    strings = [text for text in literals if isinstance(text, str)]
-    # A string that the module spells out anywhere, as in an ASSUME, is meant.
-    values -= set(problem.module.strings)
-    suspects = {text for value in values for text in _resembled(value, strings)}
-    for node in comparisons(outline, formulas) if suspects else ():
-        for written_side, configured_side in (node.args, node.args[::-1]):
-            written = flow.origins(written_side, until_variable=True)
-            if written.variables or suspects.isdisjoint(written.strings):
-                continue
-            other = flow.origins(configured_side)
-            unmatched = written.strings.keys() - other.strings.keys() - other.configured.keys()
-            for value in values & other.configured.keys():
-                name = other.configured[value]
-                for string in _resembled(value, sorted(unmatched))[:1]:
-                    text = f"the configuration gives {name} the value {show(value)}, which is not {show(string)}"
-                    cure = f"write {show(string)}, or list the values of {name} in an ASSUME"
-                    yield written.strings[string], Notice(WarningKind.SLIP, text, name, cure=cure)
-
-
-def _resembled(value: str | ModelValue, strings: Sequence[str]) -> list[str]:
-    """Return the strings that a string resembles, or that a model value spells without quotes."""
-    if isinstance(value, ModelValue):
-        return [string for string in strings if string.lower() == value.name.lower()]
-    # Pairs such as "sync" and "async", or "fifo" and "lifo", differ at their beginning.
-    alike = (string for string in strings if string[:1].lower() == value[:1].lower())
-    return [string for string in alike if difflib.get_close_matches(value.lower(), [string.lower()], cutoff=SIMILAR)]
 
 
 def _needs_a_string(outline: Outline, flow: Flow, comparison: ir.Builtin) -> bool:

@@ -17,6 +17,7 @@ VARIABLES used, state
 vars == <<used, state>>
 Lossy == FALSE
 First == 1
+Named == "working"
 Init == used = 0 /\ state = "idle"
 Paused == used = 0 /\ state = "paused"
 Take == used < (IF Mode = "burst" \/ "dup" \in Faults THEN 3 ELSE 2) /\ used' = used + 1 /\ state' = "busy"
@@ -51,7 +52,7 @@ def folder(tmp_path, monkeypatch):
 
 
 def configure(lines="", behaviour="SPECIFICATION Spec", name="M.cfg", **constants):
-    values = " ".join(f"{key} = {value}" for key, value in (CONSTANTS | constants).items())
+    values = " ".join(f"{key} = {value}" for key, value in (CONSTANTS | constants).items() if value)
     Path(name).write_text(f"{behaviour}\nINVARIANT Fits\nCONSTANTS {values}\n{lines}\n")
 
 
@@ -86,6 +87,7 @@ def check(**options):
         ("", {"Mode": r'"a\\b"'}, r"slip a\\b"),
         ("INVARIANT Working", {}, None),
         ("INVARIANT Working", {"Busy": '"working"'}, "slip working"),
+        ("INVARIANT Working CONSTANT Busy <- Named", {"Busy": None}, "slip working"),
         ("INVARIANT Strict", {}, "untested Strict"),
         ("INVARIANT Resting", {}, None),
         ("PROPERTY Grows", {}, "slip Grows"),
@@ -96,6 +98,53 @@ def test_a_line_without_its_effect_is_a_doubt(lines, constants, doubt):
     configure(lines, **constants)
     result = check()
     assert (result.doubts, bool(result)) == ((doubt,) if doubt else (), doubt is None), result.report
+
+
+GIVEN = r"""---- MODULE M ----
+EXTENDS Naturals, TLC
+CONSTANTS Mode, Burst, Bursty
+VARIABLES x, mode
+Value == VALUE
+Init == x = 0 /\ mode = Mode
+Next == x' = (IF TEST THEN 2 ELSE 1 - x) /\ UNCHANGED mode
+Low == x < 2
+====
+"""
+
+
+@pytest.mark.parametrize(
+    ("line", "value", "test", "is_slip"),
+    [
+        ("Mode <- Value", '"brust"', 'Mode = "burst"', True),
+        ("Mode <- Value", '"calm"', 'Mode = "burst"', False),
+        ("Mode <- Value", '"brust"', 'mode = "burst"', True),
+        ("Mode <- Value", '{"brust"}', '"burst" \\in Mode', True),
+        ("Mode <- Value", '[rate |-> "brust"]', 'Mode.rate = "burst"', True),
+        ("Mode <- Value", '[rate |-> "brust", other |-> "burst"]', 'mode.rate = "burst"', True),
+        ("Mode <- Value", '[rate |-> "calm", other |-> "brust"]', 'Mode.rate = "burst"', False),
+        ("Mode <- Value", "[brust |-> 1]", '"burst" \\in DOMAIN Mode', True),
+        ("Mode <- Value", '<<[rate |-> "brust"]>>', 'Mode[1].rate = "burst"', True),
+        ("Mode <- Value", '"bursty"', 'Mode = "burst" \\/ Mode # Value', False),
+        ("Mode <- Value", '"burst"', "Mode = Burst", True),
+        ("Mode <- Value", "Burst", 'Mode = "burst"', True),
+        ('Mode = [rate |-> "brust"]', "0", 'Mode.rate = "burst"', True),
+        ("Mode = Brust", "0", "Mode = Burst", True),
+        ("Mode = Brust", "0", "mode = Burst", True),
+        ("Mode = Brust", "0", 'Mode = "burst"', True),
+        ('Mode = "Burst"', "0", "Mode = Burst", True),
+        ('Mode = "Bursty"', "0", 'Mode = "bursty"', True),
+        ("Mode = {Brust}", "0", "Burst \\in Mode", True),
+        ("Mode = Bursty", "0", "Mode = Burst", False),
+        ("Mode = Calm", "0", "Mode = Burst", False),
+        ('Mode = "phase2"', "0", 'Mode = "phase1"', False),
+    ],
+)
+def test_a_misspelt_value_is_a_slip_however_it_is_given(line, value, test, is_slip):
+    Path("M.tla").write_text(GIVEN.replace("VALUE", value).replace("TEST", test))
+    Path("M.cfg").write_text(f"INIT Init NEXT Next INVARIANT Low CONSTANTS Burst = Burst Bursty = Bursty {line}")
+    result = check()
+    assert bool(result) is not is_slip, result.report
+    assert ("the configuration gives" in result.report) is is_slip
 
 
 @pytest.mark.parametrize("value", ["burst", "brust"])
