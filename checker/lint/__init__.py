@@ -3,8 +3,9 @@
 `outline` guesses which definitions are Init and Next, since there is no configuration. A *rule* is a function that
 takes this outline and yields findings. The rules are in `assignments`, `actions` and `strings`, and `lint` lists them.
 
-`comitia parse` and the language server run all rules, and a check runs `omitted_actions` and `mistaken_names`. The
-warnings that need a search, such as that of an action that is never enabled, come from `checker/interpreted/`.
+`comitia parse` and the language server run all rules, and a check runs `omitted_actions` and `mistaken_names`,
+which adds the rule of `values` for its configuration. The warnings that need a search, such as that of an action that
+is never enabled, come from `checker/interpreted/`.
 """
 
 from __future__ import annotations

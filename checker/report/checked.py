@@ -125,6 +125,9 @@ def checked_lines(checked: Checked, *, suite: str = "", is_short: bool = False) 
     if checked.unreduced_states is not None:
         yield f"  confirmed without the unproved reduction, in {quantity(checked.unreduced_states, 'state')}"
     yield f"  checked: {_describe_properties(checked, checked.lemmas if is_short else ())}"
+    # A property speaks of whole behaviours, so its pass seems to cover more than the states that were searched.
+    if checked.properties and checked.constraints and not (is_short and _is_described(checked)):
+        yield f"    only within {', '.join(checked.constraints)}: a violation beyond that would not be found"
 
 
 def hides_names(checked: Checked) -> bool:

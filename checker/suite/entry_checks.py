@@ -140,6 +140,8 @@ def _describe_checks(model: CatalogModel, checked: Checked) -> str:
     count = _count_properties(checked)
     properties = "1 property" if count == 1 else f"{count} properties"
     text = f" ({properties}, no deadlock)" if checked.deadlock else f" ({properties})"
+    if checked.properties and checked.constraints:
+        text += f" only within {', '.join(checked.constraints)}"
     if model.hunts:
         finished = len(checked.sampled) + sum(map(len, checked.sampled_modules.values()))
         text += f", {finished} of {quantity(len(model.hunts), 'hunt')}"
