@@ -116,6 +116,8 @@ class Result:
     """The failure in the order of the timestamps, if the run conforms in another order."""
     coarse_tie: tuple[Event, Event] | None = None
     """The first two events in one second that whole seconds do not order, if the run conforms."""
+    open_tie: tuple[Event, ...] = ()
+    """The first events with one time whose order may decide whether the run conforms."""
     unordered: Event | None = None
     """The first event, if the run conforms and nothing orders the events of its logs."""
     other_dead_ends: tuple[tuple[Event, str | None], ...] | None = None

@@ -6,6 +6,7 @@ Values remain JSON data here. The `binding` module interprets them for a specifi
 from __future__ import annotations
 
 import re
+from collections.abc import Hashable
 from dataclasses import dataclass, field
 from functools import partial
 from pathlib import Path as FilePath
@@ -90,6 +91,8 @@ class Event:
     """True if the event stands for any step or for none."""
     time: int | None = None
     """The timestamp in nanoseconds, if the run is ordered by time."""
+    chain: Hashable = None
+    """Events of a log that have the same time are in a known order only if they have the same chain."""
 
     def reference(self) -> dict[str, Any]:
         """Return the JSON data by which a report refers to this event."""

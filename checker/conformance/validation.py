@@ -43,11 +43,12 @@ from .replay.invariants import Invariants
 from .replay.search import Search, StepLimitReached
 from .replay.segments import Segments
 from .replay.situations import SituationCounter, Situations
+from .replay.ties import TieChecker
 from .replay.time_order import TimeOrderedRun
 from .result import Result, Verdict
 from .run_search import FinalOutcome, RunSearch, ShowProgress
 from .spec_lookup import SPECS, find_module
-from .trace import Trace, check_beginning
+from .trace import Event, Trace, check_beginning
 
 if TYPE_CHECKING:
     from .replay.coverage_recorder import Recorder
@@ -69,6 +70,7 @@ class _BehaviourStatistics(Struct, frozen=False):
     segments: Segments
     situations: SituationCounter
     coverage: Recorder | None
+    ties: TieChecker | None
     has_loop: bool
     states: list[State]
     """The state after each event. Recorded only if the trace has a loop."""
@@ -77,12 +79,17 @@ class _BehaviourStatistics(Struct, frozen=False):
         is_initial = event_index < 0
         if is_initial and self.segments.resumed is not None:
             return  # The previous segment ended in this state.
-        event = None if is_initial else self.segments.events[event_index].event
-        self.situations.observe(event, steps, state)
+        bound = None if is_initial else self.segments.events[event_index]
+        self.situations.observe(None if bound is None else bound.event, steps, state)
+        if self.ties is not None:
+            self.ties.observe(bound, steps, state)
         if self.coverage is not None:
             self.coverage.observe(event_index, steps, state)
         if self.has_loop and not is_initial:
             self.states.append(state)
+
+    def open_tie(self) -> tuple[Event, ...]:
+        return () if self.ties is None else self.ties.finish()
 
     def added_to(self, result: Result) -> Result:
         result = result.with_situations(self.situations)
@@ -188,7 +195,7 @@ class Validator:
 
         with run_search.subject.active():
             with _reporting_interrupt(run_search, interrupted, started):
-                outcome, statistics = self._replay(run_search, batches, covering=covering)
+                outcome, statistics = self._replay(run_search, batches, covering=covering, checks_ties=explained)
             if searched is not None:
                 searched(outcome.search)
             result = replace(outcome.result, seconds=time.perf_counter() - started)
@@ -206,8 +213,8 @@ class Validator:
 
             result = statistics.added_to(result)
             if explained and outcome.has_swapped:
-                result = replace(result, time_order=self._time_order_failure(run_search, result.evaluated))
-            return result
+                return self._in_time_order(run_search, result)
+            return replace(result, open_tie=statistics.open_tie())
 
     def _new_search(
         self,
@@ -231,27 +238,27 @@ class Validator:
             provisional=provisional,
         )
 
-    def _time_order_failure(self, passed: RunSearch, steps: int) -> Result | None:
-        """Judge a run in the order of its timestamps, after it has matched in another order within `steps` steps."""
+    def _in_time_order(self, passed: RunSearch, result: Result) -> Result:
+        """Add to a pass in another order the outcome in the order of the timestamps."""
         run = TimeOrderedRun(passed.run)
         batches = iter(run)
         run_search = replace(
             passed,
             run=run,
             first_batch=passed.prepare(next(batches)),
-            max_steps=TIME_ORDER_STEPS + 2 * steps,
+            max_steps=TIME_ORDER_STEPS + 2 * result.evaluated,
             provisional=None,
         )
-        outcome, _ = self._replay(run_search, batches, covering=False)
-        result = outcome.result
-        if result.verdict is Verdict.CONFORMS:
-            return None
-        if result.error is not None:
-            return result
-        return replace(result, causes=explain_dead_end(outcome.search, self.hint_seconds))
+        outcome, statistics = self._replay(run_search, batches, covering=False, checks_ties=True)
+        timed = outcome.result
+        if timed.verdict is Verdict.CONFORMS:
+            return replace(result, open_tie=statistics.open_tie())
+        if timed.error is None:
+            timed = replace(timed, causes=explain_dead_end(outcome.search, self.hint_seconds))
+        return replace(result, time_order=timed)
 
     def _replay(
-        self, run_search: RunSearch, unread: Iterable[Trace], *, covering: bool
+        self, run_search: RunSearch, unread: Iterable[Trace], *, covering: bool, checks_ties: bool
     ) -> tuple[FinalOutcome, _BehaviourStatistics]:
         """Search a run until its verdict is final.
 
@@ -259,7 +266,10 @@ class Validator:
         """
         subject = run_search.subject
         has_loop = bool(run_search.first_batch.loop)
-        needs_statistics = covering or has_loop or bool(self.mapping.situations)
+        # A `skew` above 0 has accepted any order of events that are close in time.
+        is_timed = any(event.time is not None for event in run_search.first_batch.events[:1])
+        checks_ties = checks_ties and is_timed and self.mapping.log is not None and not self.mapping.log.skew
+        needs_statistics = covering or checks_ties or has_loop or bool(self.mapping.situations)
         states: list[State] = []
         batches: Iterable[Trace] = chain([run_search.first_batch], unread)
         attempt = 0
@@ -267,7 +277,8 @@ class Validator:
             counter = self.situation_counter(subject)
             recorder = self._recorder_of(subject) if covering else None
             segments = run_search.split(batches, attempt)
-            statistics = _BehaviourStatistics(segments, counter, recorder, has_loop, states)
+            ties = TieChecker(subject, segments.binder.silent(), self.invariants_of(subject)) if checks_ties else None
+            statistics = _BehaviourStatistics(segments, counter, recorder, ties, has_loop, states)
             observer = statistics.observe if needs_statistics else None
             outcome = run_search.attempt(segments, observer, is_first=attempt == 0)
             if outcome is not None:

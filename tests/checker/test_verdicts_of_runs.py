@@ -267,7 +267,7 @@ def test_the_line_to_paste_hides_nothing_and_breaks_nothing():
     [
         (A + B, 3, 0, 1),
         (log("take a 1.1; take b 1.3; give a 1.2; give b 1.4"), 1, 1, 0),
-        (log("take a 1.1; take b 1.2; give a 1.2; give b 1.4"), 1, 1, 0),
+        (log("take a 1.1; take b 1.2; give a 1.2; give b 1.4"), 1, 1, 3),
     ],
     ids=["joined", "late line", "equal times"],
 )

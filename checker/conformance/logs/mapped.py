@@ -83,7 +83,7 @@ def _map_event(event: Event, mapping: Mapping, arguments: MappingType[str, list[
     pre = _observations(event, event.pre, rule.before)
     obs = _observations(event, event.obs, rule.observe)
     # `dataclasses.replace` would be clearer, but is slow.
-    rest = event.message_id, event.fields, event.after, event.root, event.may_stutter, event.time
+    rest = event.message_id, event.fields, event.after, event.root, event.may_stutter, event.time, event.chain
     return Event(event.source, event.line, event.seq, event.node, event.actions, args, pre, obs, *rest)
 
 

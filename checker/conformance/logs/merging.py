@@ -6,11 +6,16 @@ import heapq
 from collections import deque
 from collections.abc import Hashable, Iterable, Iterator
 from dataclasses import dataclass
+from itertools import groupby
+from operator import attrgetter
 from typing import Any
 
 from ....model.diagnostics import TraceError
 from ....model.source import Source, Span
 from .ignored import line_place
+
+MAX_OPEN_TIE = 64
+"""The most events without a node that may share a time. The cost of ordering them grows with the cube."""
 
 
 @dataclass(slots=True)
@@ -53,6 +58,20 @@ def sorted_by_time(lines: Iterable[Line], disorder: int) -> Iterator[Line]:
             _, _, oldest = heapq.heappop(heap)
             yield oldest
     yield from (line for _, _, line in sorted(heap))
+
+
+def with_open_ties(lines: Iterable[Line]) -> Iterator[Line]:
+    """Give a chain to each of the sorted lines that share a time, since they do not say which node wrote them."""
+    for _, tie in groupby(lines, attrgetter("time")):
+        for rank, line in enumerate(tie):
+            if rank == MAX_OPEN_TIE:
+                raise TraceError(
+                    f"more than {MAX_OPEN_TIE} events have this time, and nothing orders them",
+                    line.place,
+                    hint='set `node` under [log], or `order = "file"` if the lines are in their true order',
+                )
+            line.chain = rank
+            yield line
 
 
 def after_by_time(lines: Iterable[Line], skew: int) -> Iterator[tuple[Line, tuple[int, ...] | None, int]]:

@@ -37,7 +37,7 @@ class Placement:
 
     def __init__(self, log: Log, account: Account, *, is_alone: bool) -> None:
         self.log = log
-        self._is_mixed = is_alone and log.node is None
+        self.is_mixed = is_alone and log.node is None
         """True if the only log may mix nodes without naming them, so that only the times order its lines."""
         self.account = account
         self.order = "file"
@@ -95,7 +95,7 @@ class Placement:
             logged = self._times.read(value)
         except TraceError as error:
             raise TraceError(f"the field `{name}` does not hold a time", line.place, expected=error.expected) from None
-        own_latest = logged if self._is_mixed else state.chains.get(line.chain, logged)
+        own_latest = logged if self.is_mixed else state.chains.get(line.chain, logged)
         time = max(logged, own_latest)
         state.starts.setdefault(line.chain, time)
         if state.latest is None or time > state.latest:

@@ -112,6 +112,7 @@ class LogReader:
                 before,
                 root,
                 time=line.time if is_timed else None,
+                chain=line.chain,
             )
             for seq, (line, before) in enumerate(zip(lines, after, strict=True), self.events + 1)
         ]

@@ -29,7 +29,7 @@ from .file_account import HEADER, LogFiles, with_unread
 from .files import Recording, recordings
 from .folders import files_of, names_folder
 from .itf import is_itf, parse_itf
-from .merging import Line, after_by_time, sorted_by_time
+from .merging import Line, after_by_time, sorted_by_time, with_open_ties
 from .reader import LogReader
 from .rotation import rotations
 from .table import FILE, FOLDER
@@ -167,6 +167,7 @@ class _Run:
         log = self.log
         order = reader.placement.order = self._order
         skew = round(log.tolerance * SECOND)
+        is_mixed = order == "time" and reader.placement.is_mixed
         lookahead = self._lookahead_reader()
         logs = [self._lines(reader, parts) for parts in self.logs]
         if self._collects and order == "file" and self._is_short():
@@ -174,8 +175,12 @@ class _Run:
             held = [list(lines) for lines in logs]
             collect_constants(self.reader, chain.from_iterable(held))
             logs = [iter(lines) for lines in held]
-        elif self._collects or (order == "time" and not log.sending):
+        elif self._collects or is_mixed or (order == "time" and not log.sending):
             lookahead = self._survey()
+        disorders = (lookahead.logs[parts[-1]].disorder for parts in self.logs)
+        if is_mixed:
+            logs = [with_open_ties(lines) for lines in map(sorted_by_time, logs, disorders)]
+            skew = 0  # Any two lines may be of one node.
 
         merge = None
         if log.sending or order in ("nodes", "clocks"):
@@ -185,8 +190,9 @@ class _Run:
                 for node in _nodes_in_several_logs(reader):
                     reason = f"`{node}` has events in several logs, which were taken in the order of their names"
                     self.account.expect("times", node, unordered(f"node {node}", reason, "Set `time` under [log]."))
+        elif is_mixed:
+            events = after_by_time(logs[0], skew)
         elif order == "time":
-            disorders = (lookahead.logs[parts[-1]].disorder for parts in self.logs)
             # Line numbers break ties between equal times, unless they could reorder a node's events from two logs.
             key = attrgetter("time") if _nodes_in_several_logs(lookahead) else attrgetter("time", "number")
             sorted_logs = map(sorted_by_time, logs, disorders)

@@ -7,6 +7,7 @@ verdict.
   candidates.py  the nodes and stack frames of that search; `findings.py` has its results
   precedence.py  the events that may come next, if they are only partially ordered
   time_order.py  narrows that order to the one of the timestamps
+  ties.py        tests whether the order of events with equal times matters
   segments.py    divides a long run among several searches
   sweep.py       confirms a refusal breadth first, with the help of `step_cache.py`
   invariants.py  checks only the parts of invariants that a step may affect

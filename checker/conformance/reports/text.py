@@ -28,7 +28,7 @@ from ..account import unordered
 from ..binding.bound import Step
 from ..diagnosis.breach import Breach, Location
 from ..diagnosis.refusal import Kind, Refusal
-from ..logs.table import SKEW
+from ..logs.table import SKEW, Log
 from ..protocols.pbft_notes import pbft_notes
 from ..protocols.raft_notes import raft_notes
 from ..replay.findings import Violation
@@ -112,6 +112,8 @@ def order_doubts(result: Result) -> Iterator[Notice]:
             ' For the ticks of a simulator, set `time_format = "ms"` and `skew = 0`.'
         )
         yield unordered("whole seconds", text, cure)
+    elif result.open_tie:
+        yield _tie_doubt(result.open_tie, result.mapping.log)
     if result.trace.assumes_line_order and result.verdict is Verdict.CONFORMS:
         yield unordered("lines", "nothing states the order of different nodes' events", HOW_TO_STATE)
     if result.unordered is not None:
@@ -119,6 +121,15 @@ def order_doubts(result: Result) -> Iterator[Notice]:
             "the logs have no timestamps, so any order of different nodes' events may be chosen, which can hide a bug"
         )
         yield unordered("logs", text, "Set `time` under [log]; `pattern` reads a time before JSON.")
+
+
+def _tie_doubt(tie: Sequence[Event], log: Log | None) -> Notice:
+    events = ", ".join(f"{event.title} ({event.where})" for event in tie[:MAX_RECENT])
+    more = f" and {len(tie) - MAX_RECENT} more" if len(tie) > MAX_RECENT else ""
+    cure = "Log finer times, or message ids. If all nodes append to one file, add `--order lines`."
+    if log is not None and log.node is None and not log.is_folder:
+        cure += " `node` under [log] keeps the events of each node in order."
+    return unordered("ties", f"these events have the same time, and their order may hide a bug: {events}{more}", cure)
 
 
 def _unknown_order_lines(result: Result) -> Iterator[str]:
@@ -238,7 +249,7 @@ def _clock_lines(result: Result) -> Iterator[str]:
         yield f"{INDENT}The lines have ordered events of equal times. If they were merged, leave out `--follow`."
     elif event.time is not None and log.node is None and not log.is_folder:
         yield ""
-        yield f"{INDENT}The lines have ordered events of equal times. If they were merged, set `node` under [log]."
+        yield f"{INDENT}Times have ordered the events. If clocks differ, set `node` and `skew` under [log]."
     elif event.time is not None and result.skew is None:
         yield ""
         yield f"{INDENT}Times have ordered the events. If clocks differ by over {SKEW:g} s, set `skew` under [log]."

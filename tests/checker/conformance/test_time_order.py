@@ -95,8 +95,8 @@ def test_the_note_fails_no_test_when_warnings_are_errors(pytester):
 @pytest.mark.parametrize("segments", [nullcontext, short_segments])
 def test_a_run_gets_the_note_exactly_if_it_fails_without_skew(segments):
     skewed = Judge("Stock.tla", hint_seconds=0)
-    exact = Judge("Stock.tla", Path("exact.toml"), hint_seconds=0)
-    unstated = Judge("Stock.tla", Path("unstated.toml"), hint_seconds=0)
+    exact = Judge("Stock.tla", Path("exact.toml"), hint_seconds=0, accepted=("order ties",))
+    unstated = Judge("Stock.tla", Path("unstated.toml"), hint_seconds=0, accepted=("order ties",))
     draw = random.Random(0)
     outcomes = set()
     for _ in range(60):
@@ -141,7 +141,7 @@ def test_a_run_gets_the_note_exactly_if_it_fails_without_skew(segments):
 def test_whole_seconds_cast_a_doubt_if_nodes_share_one(script, settings, lines, segments):
     Path("exact.toml").write_text(f"{MAPPING}skew = 0\n{settings}")
     with segments():
-        judgement = Judge("Stock.tla", Path("exact.toml"))(write_run(script))
+        judgement = Judge("Stock.tla", Path("exact.toml"), accepted=("order ties",))(write_run(script))
     assert judgement.exit_code == (3 if lines else 0), judgement.text
     assert [event["line"] for event in judgement.data["coarse_times"] or ()] == lines
     places = " and ".join(f"run.ndjson:{line}" for line in lines)
