@@ -35,7 +35,7 @@ from .binding.expectations import unobserved
 from .binding.logged_sets import with_logged_sets
 from .early_end import UNJUDGED, has_judged_enough
 from .judgement import Judgement, error_judgement
-from .larger_sets import judge_with_larger_sets
+from .larger_sets import validate_collected
 from .logs.folders import TRACE_EXTENSIONS, outside_runs, runs, traces_under
 from .logs.foreign import is_foreign, unknown_format
 from .logs.layouts import layout_error
@@ -306,7 +306,7 @@ class Judge:
                 return validator.validate(
                     batches,
                     covering=self.covering,
-                    announce=None if first.collected else announce_refusal,  # A larger set may yet match.
+                    announce=None if first.collected else announce_refusal,  # The verdict may not stand.
                     searched=searches.append,
                     progress=display.show,
                     provisional=lambda result: display.dead_end(provisional_report(result)),
@@ -315,7 +315,7 @@ class Judge:
 
             if first.collected:
                 probe = partial(validator.validate, explained=False, progress=display.show)
-                run, result = judge_with_larger_sets(run, first, validator.mapping, validate, probe)
+                result = validate_collected(run, first, validator.mapping, validate, probe)
             else:
                 result = validate(run)
         self._last_search = result, searches[-1]

@@ -84,7 +84,7 @@ DERIVED_SETTINGS = (
     "named_formulas",
     "unapplied",
     "configured",
-    "logged_sets",
+    "collection",
 )
 """The fields of `Mapping` that are no keys of its file."""
 
@@ -243,12 +243,26 @@ class LoggedSet:
     arguments: tuple[Argument, ...]
     configured: frozenset[object] | None
     """Its elements in the `.cfg` file, as a log would write them."""
-    reserved: frozenset[object]
-    """The elements of all sets in that file, and its model values."""
-    literals: frozenset[object]
-    """The strings that the specification's formulas spell out."""
-    dependents: tuple[str, ...]
-    """The other constants that the `.cfg` file builds from the set's elements, such as a set of quorums."""
+    tested_by: frozenset[str]
+    """The invariants and properties that use it as more than a range, and so may fail for a missing element."""
+
+
+class Obstacle(NamedTuple):
+    """The reason why a constant must be stated, and the place that shows it."""
+
+    reason: str
+    span: Span | None = None
+
+
+@dataclass(frozen=True, slots=True)
+class Collection:
+    """The sets that may be collected from a log although the mapping does not ask for it."""
+
+    sets: dict[str, LoggedSet] = field(default_factory=dict)
+    named: frozenset[object] = frozenset()
+    """The values that have a meaning in the specification or its `.cfg` file, as a log would write them."""
+    obstacles: dict[str, Obstacle] = field(default_factory=dict)
+    """The constants that must be stated before any set is collected."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -271,8 +285,7 @@ class Mapping:
     """A doubt for each INIT, NEXT or SPECIFICATION of the `.cfg` file that is not used as that file has it."""
     configured: tuple[str, ...] = ()
     """The invariants and properties that validation has taken from the `.cfg` file instead."""
-    logged_sets: dict[str, LoggedSet] = field(default_factory=dict)
-    """The sets that are collected from a log although the mapping does not ask for it."""
+    collection: Collection = field(default_factory=Collection)
     unobserved: tuple[str, ...] = ()
     """The variables that the traces leave out on purpose."""
     node_is: tuple[str, ...] | None = None

@@ -168,7 +168,9 @@ class Trace:
     assumes_line_order: bool = False
     """True if the events, which may be of several nodes, are taken in the order of their lines without a statement."""
     collected: tuple[str, ...] = ()
-    """Those of the mapping's `logged_sets` whose values come from this log."""
+    """The sets of the mapping's `collection`, if this log has supplied them."""
+    unlogged: tuple[str, ...] = ()
+    """The strings in those sets that stand for elements which no event names. They become model values."""
     settled: int | None = None
     """For a batch: the number of the run's first events that precede all events of later batches. None: all so far."""
     upcoming: tuple[tuple[int, ...], ...] = ()

@@ -1,24 +1,31 @@
 r"""Finds the constant sets that logged arguments range over, so that the reader of a log can collect their elements.
 
-In `\E c \in Client : Hello(c)`, the field that supplies `c` gives the elements of `Client`. A `.cfg` file usually has
-the set of a small model, so that set stays only if it has every logged value. `larger_sets.py` tests the verdict.
+In `\E c \in Client : Hello(c)`, the field that supplies `c` gives the elements of `Client`. If the `.cfg` file has
+every logged value, it may describe the real run, and nothing is collected. Otherwise it is a small model.
+
+The real set may have further elements, so a set is collected only if nothing depends on its size or on its particular
+elements. Any other constant that may depend on them must be stated too. `larger_sets.py` tests what the text of the
+specification cannot show.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Container, Iterable, Iterator
 from dataclasses import replace
+from itertools import permutations
 from typing import NamedTuple
 
 from ....model.config import ModelConfig
 from ....model.semantics import ir
 from ....model.semantics.resolved import ResolvedModule
-from ....model.values import ModelValue
-from ..mapping import OPEN, Argument, LoggedSet, Mapping
+from ....model.values import Bool, ModelValue
+from ..mapping import OPEN, Argument, Collection, LoggedSet, Mapping, Obstacle
 from .constants import model_config
 
 Parameter = tuple[str, str]
 """The names of an action and of its parameter."""
+NUMERIC_OPERATORS = frozenset({"+", "-", "*", "^", "%", r"\div", "<", ">", r"\leq", r"\geq", ".."})
+NEGATION = "-."
 
 
 class _Range(NamedTuple):
@@ -33,22 +40,41 @@ def with_logged_sets(module: ResolvedModule, mapping: Mapping) -> Mapping:
     log = mapping.log
     if log is None or log.format == "trace" or log.states or log.protocol or mapping.constants_from:
         return mapping
-    next_action = module.definitions.get(mapping.specification or mapping.next)
-    if next_action is None:  # The subject reports that.
-        return mapping
-    fixed = {
-        *mapping.constants,
-        *log.collect,
-        *(text.replace("<-", "=").partition("=")[0].strip() for text in mapping.overrides),
-    }
-    ranges = parameter_ranges(reachable(next_action.body))
+    options = _options(module, mapping)
+    overridden = (line.name for option in options for line in (*option.assignments, *option.replacements))
+    unstated = module.constants.keys() - {*mapping.constants, *log.collect, *overridden}
     _, config = model_config(module, mapping)
-    scalars = {
-        line.name: _logged_form(line.value)
-        for line in config.assignments
-        if line.name not in fixed and type(line.value) in (int, str, ModelValue)
-    }
+    scalars = _scalars(config, options, mapping)
+    behaviour = _formulas(module, [mapping.specification] if mapping.specification else [mapping.init, mapping.next])
+    sources = _sources(mapping, behaviour.get(mapping.specification or mapping.next), scalars)
+    names = [name for name in module.constants if name in unstated & {*sources} and not _is_computed(config, name)]
+    if not names:
+        return mapping
 
+    checks = _formulas(module, [*mapping.invariants, *mapping.properties, *mapping.at_end])
+    tested = {check: _uses_beyond_ranges([formula], scalars) for check, formula in checks.items()}
+    sets = {
+        name: LoggedSet(
+            tuple(sources[name]), _configured(config, name), frozenset(key for key in tested if name in tested[key])
+        )
+        for name in names
+    }
+    conditions = {name for rule in mapping.events.values() for member in rule.members for name in member.references}
+    formulas = (behaviour | checks | _formulas(module, conditions)).values()
+    used = {*conditions, *(constant_name(node) for formula in formulas for node in reachable(formula))}
+    elements = frozenset().union(*(_configured(config, line.name) or () for line in config.assignments))
+
+    obstacles = _overlapping(sets) | _small_values(config, (unstated & used) - {*sets}, elements)
+    for name, use in _uses_beyond_ranges(behaviour.values(), scalars).items():
+        if name in sets:
+            obstacles[name] = Obstacle("is used as more than a range, so its size or its elements may matter", use.span)
+    named = elements.union(config.model_values, _spelt_values(behaviour.values(), scalars))
+    return replace(mapping, collection=Collection(sets, named, obstacles))
+
+
+def _sources(mapping: Mapping, next_action: ir.Expr | None, scalars: dict[str, object]) -> dict[str, list[Argument]]:
+    """Return the logged arguments that range over each constant."""
+    ranges = {} if next_action is None else parameter_ranges(reachable(next_action))
     sets_by_source: dict[Argument, set[_Range | None]] = {}
     for event, rule in mapping.events.items():
         for member in rule.members:
@@ -63,21 +89,74 @@ def with_logged_sets(module: ResolvedModule, mapping: Mapping) -> Mapping:
         # A value that may belong to either of two sets says nothing about one of them.
         if len(alternatives) == 1 and (only := alternatives.pop()) is not None:
             sources.setdefault(only.constant, []).append(source._replace(besides=only.besides))
-    reserved = frozenset(config.model_values).union(
-        *(_configured(config, line.name) or () for line in config.assignments)
-    )
-    formulas = filter(None, (next_action, None if mapping.specification else module.definitions.get(mapping.init)))
-    nodes = (node for formula in formulas for node in reachable(formula.body))
-    # The name of a field is a literal too, but has no quotes.
-    literals = frozenset(node.value for node in nodes if isinstance(node, ir.Literal) and node.span.text[:1] == '"')
-    logged = {
-        name: LoggedSet(
-            tuple(sources[name]), _configured(config, name), reserved, literals, _dependents(config, name, fixed)
-        )
-        for name in module.constants
-        if name in sources and name not in fixed and not _is_computed(config, name)
+    return sources
+
+
+def _overlapping(sets: dict[str, LoggedSet]) -> dict[str, Obstacle]:
+    """Return the sets that the configuration relates by a common name, as it does the users and the administrators."""
+    names = {name: {value for value in sets[name].configured or () if type(value) is str} for name in sets}
+    return {
+        name: Obstacle(f"shares elements with `{other}` in the configuration, so it may be meant to exclude some")
+        for name, other in permutations(sets, 2)
+        if names[name] & names[other] and not names[name] > names[other]
     }
-    return replace(mapping, logged_sets=logged)
+
+
+def _small_values(config: ModelConfig, names: Container[str], elements: frozenset[object]) -> dict[str, Obstacle]:
+    """Return those of the constants whose configured values may depend on a set. `elements` are those of all sets."""
+
+    def is_independent(value: object) -> bool:
+        return type(value) is Bool or (type(value) in (str, ModelValue) and _logged_form(value) not in elements)
+
+    lines = (*(line for line in config.assignments if not is_independent(line.value)), *config.replacements)
+    return {line.name: Obstacle("has the value of a small model", line.span) for line in lines if line.name in names}
+
+
+def _options(module: ResolvedModule, mapping: Mapping) -> list[ModelConfig]:
+    if not mapping.overrides:
+        return []
+    from ...targets.settings import constant_options
+
+    return constant_options(mapping.overrides, module)
+
+
+def _scalars(config: ModelConfig, options: list[ModelConfig], mapping: Mapping) -> dict[str, object]:
+    """Return the constants that are one number, string or name, as a log would write them."""
+    values = {line.name: line.value for line in config.assignments} | mapping.constants
+    values |= {line.name: line.value for option in options for line in option.assignments}
+    return {name: _logged_form(value) for name, value in values.items() if type(value) in (int, str, ModelValue)}
+
+
+def _formulas(module: ResolvedModule, names: Iterable[str]) -> dict[str, ir.Expr]:
+    return {name: module.definitions[name].body for name in names if name in module.definitions}
+
+
+def _uses_beyond_ranges(formulas: Iterable[ir.Expr], scalars: dict[str, object]) -> dict[str, ir.Node]:
+    """Return a use of each constant that is more than the range of a quantifier or the domain of a function."""
+    uses: dict[str, ir.Node] = {}
+    for formula in formulas:
+        nodes = list(reachable(formula))
+        binders = (node for node in nodes if isinstance(node, ir.Quantifier | ir.FunctionConstructor))
+        ranges = (bound for binder in binders for bound in binder.bounds if _range(bound.set, scalars))
+        # `CHOOSE v : v \notin S` is never evaluated, since the configuration gives its value.
+        skipped = {*ranges, *(node for node in nodes if isinstance(node, ir.UnboundedQuantifier))}
+        uses |= {name: node for node in reachable(formula, skipped) if (name := constant_name(node))}
+    return uses
+
+
+def _spelt_values(formulas: Iterable[ir.Expr], scalars: dict[str, object]) -> Iterator[object]:
+    """Yield the strings and numbers in formulas, such as a 0 that means "nobody", except the operands of arithmetic."""
+    nodes = [node for formula in formulas for node in reachable(formula)]
+    calls = [node for node in nodes if isinstance(node, ir.Builtin)]
+    operands = {arg for call in calls if call.operator.name in NUMERIC_OPERATORS for arg in call.args}
+    negated = {call.args[0] for call in calls if call.operator.name == NEGATION}
+    for node in nodes:
+        value = node.value if isinstance(node, ir.Literal) else scalars.get(constant_name(node) or "")
+        if type(value) is int and node not in operands:
+            yield -value if node in negated else value
+        # The name of a field is a literal too, but has no quotes.
+        elif type(value) is str and (node.span.text[:1] == '"' or not isinstance(node, ir.Literal)):
+            yield value
 
 
 def parameter_ranges(nodes: Iterable[ir.Node]) -> dict[Parameter, list[ir.Expr]]:
@@ -104,12 +183,14 @@ def parameter_ranges(nodes: Iterable[ir.Node]) -> dict[Parameter, list[ir.Expr]]
     return ranges
 
 
-def reachable(start: ir.Node) -> Iterator[ir.Node]:
-    """Yield the nodes of an expression, and of the definitions that it uses."""
+def reachable(start: ir.Node, skipped: Container[ir.Node] = ()) -> Iterator[ir.Node]:
+    """Yield the nodes of an expression and of the definitions that it uses, without entering the `skipped` ones."""
     seen: set[ir.Definition] = set()
     pending = [start]
     while pending:
         node = pending.pop()
+        if node in skipped:
+            continue
         yield node
         pending += ir.children(node)
         target = node.target if isinstance(node, ir.Call | ir.OperatorRef) else None
@@ -164,16 +245,6 @@ def _configured(config: ModelConfig, name: str) -> frozenset[object] | None:
         if line.name == name and isinstance(line.value, frozenset):
             return frozenset(map(_logged_form, line.value))
     return None
-
-
-def _dependents(config: ModelConfig, name: str, fixed: set[str]) -> tuple[str, ...]:
-    """Return the other constants that have one of the set's names or strings in their values."""
-    elements = {element for element in _configured(config, name) or () if type(element) is str}
-
-    def mentions(value: object) -> bool:
-        return any(map(mentions, value)) if isinstance(value, frozenset) else _logged_form(value) in elements
-
-    return tuple(line.name for line in config.assignments if line.name not in {name, *fixed} and mentions(line.value))
 
 
 def _is_computed(config: ModelConfig, name: str) -> bool:

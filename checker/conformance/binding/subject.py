@@ -34,7 +34,7 @@ from ....model.semantics.resolved import ResolvedModule
 from ....model.source import Source, Span
 from ....model.structs import replace as replace_struct
 from ....model.syntax.parser import parse_expression
-from ....model.values import Value, from_itf, set_string_order
+from ....model.values import Value, from_itf, model_value, set_string_order
 from ....model.warning_kinds import Notice
 from ...analysis.reachable import formula_nodes
 from ...explain.evaluator import Evaluator, Scope
@@ -113,7 +113,7 @@ class Subject(OpenModel):
             self.warnings.append(legacy.warning)
 
         order = set_string_order([*constants.identifiers, *module.strings])
-        self.reading = Reading(mapping, constants.model_values)
+        self.reading = Reading(mapping, constants.model_values | {name: model_value(name) for name in trace.unlogged})
         self._names = frozenset(constants.identifiers)
         """The strings and model values that occur in the constants, such as names of nodes and clients."""
         own_config = build_config(module, mapping, trace, constants, self.reading)
@@ -121,7 +121,8 @@ class Subject(OpenModel):
         name_parts_by_property(problem, own_config)
         super().__init__(problem, TraceProgram, order)
         self.start()
-        check_assumptions(self.program, trace)
+        if not trace.unlogged:  # Those elements have no type, and the real constants have been checked.
+            check_assumptions(self.program, trace)
         self.expressions = ExpressionCompiler(module, self.program, self.reading, self.node, self._names)
 
         self.variables = {variable.name: variable.index for variable in module.variables}

@@ -1,6 +1,6 @@
 """Collects the elements of constant sets from the events of a run, before it is replayed.
 
-`[log.collect]` names fields of any event. The mapping's `logged_sets` name the arguments of certain events.
+`[log.collect]` names fields of any event. The mapping's `collection` names the arguments of certain events.
 """
 
 from __future__ import annotations
@@ -10,8 +10,9 @@ import re
 from collections.abc import Iterable, Iterator
 from typing import Any
 
+from ....model.source import Span
 from ..account import left_out
-from ..mapping import NODE, Argument
+from ..mapping import NODE, Argument, Mapping, MappingError, Obstacle
 from .formats import field_at, values_at
 from .merging import Line
 from .mixed_types import NumbersAndText
@@ -20,15 +21,13 @@ from .table import Log
 from .typed_fields import check_node_types
 
 INTEGER = re.compile(r"0|[1-9][0-9]*")
-HOW_TO_STATE_SET = (
-    "List its elements under [constants]. If the log names them all, list its fields under [log.collect]."
-)
+MAX_SHOWN_ELEMENTS = 20
 
 
 def collect_constants(reader: LogReader, lines: Iterable[Line]) -> None:
     """Set the `constants` of a reader that has yet to return its first trace."""
     log = reader.log
-    logged: dict[str, dict[str, Any]] = {name: {} for name in reader.mapping.logged_sets}
+    logged: dict[str, dict[str, Any]] = {name: {} for name in reader.mapping.collection.sets}
     values_by_field = _collect_values(log, _noting_arguments(reader, lines, logged))
     node = log.node or NODE
     for constant, names in log.collect.items():
@@ -43,29 +42,54 @@ def collect_constants(reader: LogReader, lines: Iterable[Line]) -> None:
         if constant not in reader.mapping.constants and not present:
             reason = f"no event has a value for `{constant}`; give it a set under [constants] if none need have"
             reader.account.expect("fields", f"{names[0]} for {constant}", left_out(f"constant {constant}", reason))
-    for constant, values in logged.items():
-        _set_logged(reader, constant, list(values.values()))
+    reader.constants |= _logged_sets(reader.mapping, {name: list(values.values()) for name, values in logged.items()})
 
 
-def _set_logged(reader: LogReader, constant: str, values: list[Any]) -> None:
-    """Give a set its logged values, unless the configuration has them all."""
-    logged = reader.mapping.logged_sets[constant]
-    meanings = [reader.mapping.values.get(value, value) if type(value) is str else value for value in values]
-    known = logged.configured
-    if known is not None and all(_is_among(value, known) for value in meanings):
-        return
-    reader.constants[constant] = {"#set": _canonical(values)}
-    # A log that shares no value with the configuration shows that this is a small model.
-    if shared := [value for value in meanings if _is_among(value, logged.reserved)]:
-        other = next(value for value in meanings if not _is_among(value, known or frozenset()))
-        text = f"the configuration's `{constant}` lacks {json.dumps(other)}, which may be a bug"
-        text += f", since the log shares {json.dumps(shared[0])} with that file"
-    elif spelt := [value for value in meanings if _is_among(value, logged.literals)]:
-        text = f"the log puts {json.dumps(spelt[0])} into `{constant}`, which may be a bug"
-        text += ", since the specification gives that string a meaning of its own"
-    else:
-        return
-    reader.account.expect("fields", f"all of {constant}", left_out(f"constant {constant}", text, HOW_TO_STATE_SET))
+def _logged_sets(mapping: Mapping, logged: dict[str, list[Any]]) -> dict[str, Any]:
+    """Return the sets of the mapping's `collection`, or none if the `.cfg` file has every logged value.
+
+    Raises MappingError if a constant must be stated.
+    """
+    collection = mapping.collection
+    obstacles = dict(collection.obstacles)
+    sets: dict[str, Any] = {}
+    fits_configuration = True
+    for name, values in logged.items():
+        meanings = [mapping.values.get(value, value) if type(value) is str else value for value in values]
+        configured = collection.sets[name].configured
+        if configured is not None and all(_is_among(value, configured) for value in meanings):
+            sets[name] = {"#set": _canonical(sorted(configured, key=repr))}
+            continue
+        fits_configuration = False
+        sets[name] = {"#set": _canonical(values)}
+        if named := [value for value in meanings if _is_among(value, collection.named)]:
+            reason = f"would get {json.dumps(named[0])}, which the specification or its configuration names too"
+            obstacles.setdefault(name, Obstacle(reason))
+    if fits_configuration:
+        return {}
+    if obstacles:
+        raise unstated_error(mapping, obstacles, sets)
+    return sets
+
+
+def unstated_error(mapping: Mapping, obstacles: dict[str, Obstacle], sets: dict[str, Any]) -> MappingError:
+    """Build the error that asks for constants, with the line to add for each. `sets` has the collected ones."""
+    notes: list[tuple[str, Span | None]] = []
+    for name, (reason, span) in obstacles.items():
+        notes.append((f"`{name}` {reason}", span))
+        if name not in sets:
+            notes.append((f"write its real value under [constants]: {name} = …", None))
+            continue
+        elements = [json.dumps(element) for element in sets[name]["#set"]]
+        elements[MAX_SHOWN_ELEMENTS:] = ["…"] if elements[MAX_SHOWN_ELEMENTS:] else []
+        line = f'{name} = {{ "#set" = [{", ".join(elements)}] }}'
+        notes.append((f"write under [constants], and add the elements that no event names: {line}", None))
+        arguments = mapping.collection.sets[name].arguments
+        fields = dict.fromkeys(NODE if argument.may_be_node else argument.field for argument in arguments)
+        line = f"{name} = {json.dumps([*fields])}"
+        notes.append((f"or, if these fields always hold exactly its elements, under [log.collect]: {line}", None))
+    names = ", ".join(f"`{name}`" for name in obstacles)
+    return MappingError(f"the log has values that no configuration lists, so state {names}", notes=notes)
 
 
 def _is_among(value: Any, elements: frozenset[object]) -> bool:
@@ -75,7 +99,7 @@ def _is_among(value: Any, elements: frozenset[object]) -> bool:
 def _noting_arguments(reader: LogReader, lines: Iterable[Line], logged: dict[str, dict[str, Any]]) -> Iterator[Line]:
     """Pass the lines on, and add their arguments to the values of each `logged` set."""
     by_event: dict[str, list[tuple[Argument, dict[str, Any]]]] = {}
-    for name, logged_set in reader.mapping.logged_sets.items():
+    for name, logged_set in reader.mapping.collection.sets.items():
         for argument in logged_set.arguments:
             by_event.setdefault(argument.event, []).append((argument, logged[name]))
     mixture = NumbersAndText()

@@ -125,7 +125,7 @@ class LogReader:
         return replace(
             trace,
             account=account,
-            collected=tuple(name for name in self.mapping.logged_sets if name in self.constants),
+            collected=tuple(name for name in self.mapping.collection.sets if name in self.constants),
             has_log_per_node=self._has_log_per_node(),
             lacks_order=self._lacks_order(),
             assumes_line_order=self.placement.assumes_line_order(self.logs.values()),

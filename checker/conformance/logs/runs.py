@@ -128,7 +128,7 @@ class _Run:
         self.logs = rotations(files)
         assert mapping.log is not None
         self.log = replace(mapping.log, text_fields=(*mapping.log.text_fields, *pbft_text_fields(mapping)))
-        self._collects = bool(self.log.collect or mapping.logged_sets)
+        self._collects = bool(self.log.collect or mapping.collection.sets)
         self._is_alone = len(files) == 1
         self._piped: list[Recording] = []
         """The text of a pipe that has to be read twice."""

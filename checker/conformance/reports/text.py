@@ -261,10 +261,6 @@ def _collected_set_lines(result: Result) -> Iterator[str]:
         names = ", ".join(result.trace.collected)
         yield ""
         yield f"{INDENT}The log has supplied the elements of {names}. To state them, list them under [constants]."
-        for name in result.trace.collected:
-            for other in result.mapping.logged_sets[name].dependents:
-                if other not in result.trace.header.constants:
-                    yield f"{INDENT}{other} still has the elements of {name} in {result.checks.config}. State it too."
 
 
 def _configured_formula_lines(result: Result) -> Iterator[str]:

@@ -59,6 +59,10 @@ def run(script, *options, config=SMALL, top="", guard="TRUE"):
     return CliRunner().invoke(command, ["run.log", "--spec", "Votes.tla", "--hint-seconds", "0", *options])
 
 
+def assert_asks_for(constants, result):
+    assert result.exit_code == 2 and f"so state {constants}\n" in result.stderr, result.output
+
+
 @pytest.mark.parametrize("name", ["NeverFalls", "Safe", "Both"])
 def test_the_safety_properties_of_the_configuration_are_checked(name):
     config = f"{SMALL}\nPROPERTY {name}"
@@ -105,31 +109,43 @@ def test_a_set_that_is_fixed_is_not_collected():
 )
 def test_no_guard_passes_because_its_set_was_collected(guard):
     assert run("vote w1; decide 0", guard=guard).exit_code == 1
-    result = run("vote ann; adopt 7; decide 0", guard=guard)
-    assert result.exit_code == 3 and "inconclusive (left_out constant Client)" in result.stdout
+    assert_asks_for("`Client`", run("vote ann; adopt 7; decide 0", guard=guard))
 
 
 @pytest.mark.parametrize("check", ["INVARIANT Agreed", "PROPERTY WaitsForAll"])
 def test_no_check_passes_because_its_set_was_collected(check):
-    result = run("vote ann; adopt 7", config=f"{SMALL} {check}")
-    assert result.exit_code == 3 and "inconclusive (left_out constant Client)" in result.stdout
+    assert_asks_for("`Client`", run("vote ann; adopt 7", config=f"{SMALL} {check}"))
+
+
+def test_no_guard_counts_a_collected_set_even_if_a_few_more_elements_would_not_matter():
+    assert_asks_for("`Client`", run("vote ann; decide 0", guard=QUORUM.replace("2 *", "9 *")))
+
+
+def test_no_guard_passes_because_the_logged_number_is_the_lowest():
+    assert_asks_for("`Term`", run("adopt 7; decide 0", guard=r"(\A t \in Term : term <= t)"))
+
+
+def test_each_line_that_the_error_prints_is_a_cure():
+    error = run("vote ann; decide 0", guard=QUORUM).stderr
+    stated, collected = (line.rpartition(": ")[2] for line in error.splitlines()[-2:])
+    assert (stated, collected) == ('Client = { "#set" = ["ann"] }', 'Client = ["id"]')
+    assert run("vote ann; decide 0", guard=QUORUM, top=f"[constants]\n{stated}").exit_code == 0
+    assert run("vote ann; decide ann", guard=QUORUM, top=f"[log.collect]\n{collected}").exit_code == 0
 
 
 @pytest.mark.parametrize(
     ("script", "name"), [("vote w1; vote bogus", "Client"), ("adopt 1; adopt 7", "Term"), ("adopt w1", "Term")]
 )
 def test_a_log_that_shares_a_value_with_the_configuration_must_stay_within_its_sets(script, name):
-    result = run(script)
-    assert result.exit_code == 3 and f"inconclusive (left_out constant {name})" in result.stdout
+    assert_asks_for(f"`{name}`", run(script))
 
 
 def test_an_element_that_no_event_names_causes_no_violation():
     config = "CONSTANTS Client = {w1} Term = {0, 1} INVARIANT Typed"
-    result = run("vote ann; adopt 7", config=config)
-    assert result.exit_code == 3 and "inconclusive (left_out constant Term)" in result.stdout
-    refused = run("adopt 7; adopt 5", config=f"{config} PROPERTY NeverFalls")
+    assert_asks_for("`Term`", run("vote ann; adopt 7", config=config))
+    refused = run("adopt 7; adopt 5", config=f"{SMALL} PROPERTY NeverFalls")
     assert refused.exit_code == 1 and "NeverFalls is false" in refused.stdout
-    assert "The log has supplied the elements of Term" in refused.stdout
+    assert "The log has supplied the elements of Client, Term" in refused.stdout
 
 
 RANGE = r"""---- MODULE Range ----
@@ -158,7 +174,7 @@ def run_range(values, domain, *, formulas="INIT Init NEXT Next", top=""):
 
 @pytest.mark.parametrize("domain", ["All", r'A \cup {"nil"}', r'{"nil", N} \union All'])
 def test_a_set_is_collected_through_a_name_or_a_union_with_single_values(domain):
-    result = run_range(["z", "nil"], domain)
+    result = run_range(["z", "nil"], domain, top="constants.N = 2")
     assert result.exit_code == 0 and "collected from the log: A" in result.stdout
 
 
@@ -191,9 +207,9 @@ def test_an_override_of_a_formula_is_a_doubt_unless_the_mapping_names_the_formul
     assert "A behaviour matches" in named and "left_out formula" not in named
 
 
-def test_a_string_of_the_specification_is_not_collected_without_a_doubt():
+def test_a_string_of_the_specification_is_not_collected():
     guard = '[ann |-> "nobody"].ann # ""'
-    assert "inconclusive (left_out constant Client)" in run("vote nobody", guard=guard).stdout
+    assert_asks_for("`Client`", run("vote nobody", guard=guard))
     assert run("vote ann", guard=guard).exit_code == 0
 
 
@@ -202,10 +218,57 @@ def test_a_refusal_names_a_formula_that_comes_from_the_configuration():
     assert "comes from" not in run_range([2], "1..N", formulas="INIT Init NEXT Strict", top='next = "Strict"').stdout
 
 
-def test_a_refusal_names_a_constant_that_keeps_the_old_elements_of_a_collected_set():
-    guard = r"\E Q \in Term : Q \subseteq {c \in Client : votes[c] = 1}"
-    result = run("vote ann; decide 0", config="CONSTANTS Client = {w1, w2} Term = {{w1}, {w2}}", guard=guard)
-    assert result.exit_code == 1 and "Term still has the elements of Client in Votes.cfg" in result.stdout
+SENTINEL = r"""---- MODULE Hold ----
+EXTENDS FiniteSets, Integers
+CONSTANTS Node, Other, Bound
+VARIABLES holder, count
+ASSUME Cardinality(Node) <= 2
+Init == holder = %s /\ count = 9
+Take(n) == %s /\ holder' = n /\ count' = count + 1
+Next == \E n \in Node : Take(n)
+====
+"""
+
+
+def run_hold(node, *options, nobody="99", guard="TRUE", other="0", top=""):
+    Path("Hold.tla").write_text(SENTINEL % (nobody, guard))
+    Path("Hold.cfg").write_text(f"INIT Init NEXT Next CONSTANTS Node = {{n1, n2}} Other = {other} Bound = 3")
+    Path("Hold.trace.toml").write_text(
+        f'{top}\nunobserved = ["holder", "count"]\n[log]\norder = "file"\n[events]\ntake = "Take"'
+    )
+    Path("run.log").write_text(json.dumps({"event": "take", "n": node}) + "\n")
+    return CliRunner().invoke(command, ["run.log", "--spec", "Hold.tla", "--hint-seconds", "0", *options])
+
+
+@pytest.mark.parametrize(
+    ("node", "nobody", "top", "options"),
+    [
+        (0, "0", "", ()),
+        (-1, "-1", "", ()),
+        (5, "Other", "constants.Other = 5", ()),
+        (5, "Other", "", ("--constant", "Other=5")),
+    ],
+)
+def test_a_number_that_means_nobody_is_not_collected(node, nobody, top, options):
+    assert_asks_for("`Node`", run_hold(node, *options, nobody=nobody, top=top))
+    assert run_hold(1, *options, nobody=nobody, top=top).exit_code == 0
+
+
+@pytest.mark.parametrize(
+    ("other", "guard"), [("1", "count > Other"), ("{{n1}, {n2}}", r"(\E Q \in Other : n \in Q)"), ("n1", "n = Other")]
+)
+def test_no_value_of_a_small_model_is_used_with_a_collected_set(other, guard):
+    assert_asks_for("`Other`", run_hold("bob", other=other, guard=guard))
+    assert run_hold("n1", other=other, guard=guard).exit_code == 0
+
+
+@pytest.mark.parametrize("other", ["TRUE", "Other", '"none"'])
+def test_a_value_that_cannot_depend_on_a_set_need_not_be_stated(other):
+    assert run_hold("bob", other=other, guard="Other = Other").exit_code == 0
+
+
+def test_a_subset_of_another_set_is_not_collected():
+    assert_asks_for("`Term`", run("vote ann; adopt ann", config="CONSTANTS Client = {w1, w2} Term = {w1}"))
 
 
 def test_a_constant_that_has_lost_its_quotes_is_an_error():
