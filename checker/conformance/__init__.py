@@ -51,6 +51,7 @@ Other files
   trace_schema.py    checks the lines of Comitia's own trace format
   conditions.py      finds the fields of an event that a `where` condition reads
   unused_keys.py     warns of the keys of a mapping that have no effect
+  mapping_reader.py  reads and checks the file of a mapping
   mapping_base.py    merges a mapping with the bundled one that it extends
   mutation.py        alters a conforming trace, to test the mapping
   protocols/         the knowledge about Raft and PBFT

@@ -42,7 +42,8 @@ from .logs.layouts import layout_error
 from .logs.missing_runs import missing_runs_account, runs_without_log
 from .logs.runs import joined, read_batches
 from .logs.table import Log
-from .mapping import Mapping, MappingError, mapping_beside, read_mapping
+from .mapping import Mapping, MappingError
+from .mapping_reader import mapping_beside, read_mapping
 from .mutation import mutation_score
 from .protocols.raft_lines import STATE
 from .replay.coverage import with_exercised

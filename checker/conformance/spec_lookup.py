@@ -15,7 +15,7 @@ from pathlib import Path
 from ...model.diagnostics import InputError, did_you_mean
 from ...model.files import is_file, is_folder
 from ..targets.catalog import specs_folder, suite_folder
-from .mapping import SUFFIX
+from .mapping_base import SUFFIX
 
 SPECS = specs_folder()
 """The folder of the bundled protocols."""

@@ -34,7 +34,9 @@ from .diagnosis.causes import explain_dead_end, explain_violation, find_causes, 
 from .logs.itf import closes_loop, unrolled
 from .logs.mapped import mapped
 from .logs.runs import read_run
-from .mapping import STUTTER, SUFFIX, Mapping, mapping_beside, read_mapping
+from .mapping import STUTTER, Mapping
+from .mapping_base import SUFFIX
+from .mapping_reader import mapping_beside, read_mapping
 from .protocols.older_copy import without_later_checks
 from .protocols.raft_founding import check_founded
 from .protocols.unlogged import check_mapped

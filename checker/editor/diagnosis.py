@@ -19,7 +19,7 @@ from ...model.semantics.resolve import resolve
 from ...model.semantics.resolved import ResolvedModule
 from ...model.source import Source, Span
 from ...model.warning_kinds import Notice
-from ..conformance import mapping
+from ..conformance import mapping_base
 from ..lint import lint
 from ..targets.catalog import MODELS, SUFFIX, Target
 from ..targets.loading import load_problem
@@ -108,7 +108,7 @@ def _diagnose_config(source: Source, path: Path, library: Sequence[Path]) -> lis
     config = read_config(source)
     if listed := listed_targets(path, library):
         return _distinct(finding for target in listed for finding in _diagnose_model(source, target))
-    if not any(config.names()) and is_file(path.with_suffix(mapping.SUFFIX)):  # traces supply the other constants
+    if not any(config.names()) and is_file(path.with_suffix(mapping_base.SUFFIX)):  # traces supply the other constants
         return list(_warnings(source, config.warnings))
     if guesses := [_diagnose_model(source, target) for target in guessed_targets(path, library)]:
         # Take the first guess without an error, or else the first.

@@ -14,7 +14,8 @@ from ...model.semantics.resolved import ResolvedModule
 from ...model.warning_kinds import Notice, WarningKind
 from ..conformance.binding.configured_checks import with_configured_formulas
 from ..conformance.logs.table import Log
-from ..conformance.mapping import OPEN, STUTTER, Mapping, MappingError, Member, Rule, read_mapping
+from ..conformance.mapping import OPEN, STUTTER, Mapping, MappingError, Member, Rule
+from ..conformance.mapping_reader import read_mapping
 from ..targets.catalog import specs_folder
 
 SUFFIX = ".history.toml"

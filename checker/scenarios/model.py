@@ -11,7 +11,8 @@ from ...model.semantics.ir import Call, Level
 from ...model.values import model_value
 from ...model.warning_kinds import Notice, WarningKind
 from ..conformance.binding.values import Reading
-from ..conformance.mapping import Mapping, mapping_beside, read_mapping
+from ..conformance.mapping import Mapping
+from ..conformance.mapping_reader import mapping_beside, read_mapping
 from ..interpreted.open_model import OpenModel
 from ..targets.catalog import Target
 from ..targets.loading import load_problem

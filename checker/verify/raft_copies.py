@@ -7,7 +7,7 @@ edited such a rule in Raft.tla alone, the simulations of the paper's protocol ar
 from __future__ import annotations
 
 from ...model.files import read_source
-from ..conformance.mapping import SUFFIX
+from ..conformance.mapping_base import SUFFIX
 from ..targets.protocol_folders import ProtocolFolder, bundled_folder
 from .edited_rules import definition_texts
 

@@ -1,7 +1,7 @@
 """Tests the limit on nesting in each kind of TOML file that users write."""
 
 import pytest
-from comitia.checker.conformance.mapping import read_mapping
+from comitia.checker.conformance.mapping_reader import read_mapping
 from comitia.checker.mutation.survivors import read_reasons
 from comitia.checker.page import description
 from comitia.model.diagnostics import ConfigError, SpecError

@@ -7,7 +7,7 @@ import json
 import comitia
 import pytest
 from comitia.checker.conformance.logs import runs
-from comitia.checker.conformance.mapping import read_mapping
+from comitia.checker.conformance.mapping_reader import read_mapping
 from comitia.checker.conformance.protocols.raft_states import RaftStates
 from comitia.checker.conformance.spec_lookup import SPECS
 

@@ -14,7 +14,8 @@ from ....model.modules.loader import load_module
 from ....model.semantics.resolved import ResolvedModule
 from ...conformance import validation
 from ...conformance.binding.labels import Warn
-from ...conformance.mapping import SUFFIX, read_mapping
+from ...conformance.mapping_base import SUFFIX
+from ...conformance.mapping_reader import read_mapping
 from ...conformance.reports.text import text_report
 from ...results.check_result import Verdict
 from ...targets.protocol_folders import FOLLOWED_MODULES, ProtocolFolder, bundled_folder

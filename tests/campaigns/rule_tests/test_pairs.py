@@ -3,7 +3,7 @@
 import re
 
 import pytest
-from comitia.checker.conformance.mapping import mapping_beside, read_mapping
+from comitia.checker.conformance.mapping_reader import mapping_beside, read_mapping
 from comitia.checker.conformance.replay.shared_tests import SharedTests
 from comitia.checker.conformance.validation import load_validator
 

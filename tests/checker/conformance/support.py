@@ -13,7 +13,8 @@ from typing import Any
 from unittest.mock import patch
 
 from comitia.checker.conformance.logs import causality, files, runs
-from comitia.checker.conformance.mapping import Mapping, parse_mapping
+from comitia.checker.conformance.mapping import Mapping
+from comitia.checker.conformance.mapping_reader import parse_mapping
 from comitia.checker.conformance.replay import search, segments
 from comitia.checker.conformance.replay.search import MAX_STEPS
 from comitia.checker.conformance.result import Result

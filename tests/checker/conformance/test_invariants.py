@@ -9,7 +9,7 @@ from random import Random
 
 import pytest
 from comitia.checker.conformance.binding.subject import Subject
-from comitia.checker.conformance.mapping import parse_mapping
+from comitia.checker.conformance.mapping_reader import parse_mapping
 from comitia.checker.conformance.replay.invariants import Invariants
 from comitia.checker.conformance.trace import parse_trace
 from comitia.model.modules.loader import load_module

@@ -9,7 +9,7 @@ from random import Random
 from typing import Any
 
 import pytest
-from comitia.checker.conformance.mapping import parse_mapping
+from comitia.checker.conformance.mapping_reader import parse_mapping
 from comitia.checker.conformance.result import Verdict
 from comitia.checker.conformance.trace import parse_trace
 from comitia.checker.conformance.validation import Validator

@@ -8,8 +8,9 @@ from pathlib import Path
 
 import pytest
 from comitia.checker.conformance.batch import Judge
-from comitia.checker.conformance.mapping import Mapping, MappingError, Member, parse_mapping, read_mapping
+from comitia.checker.conformance.mapping import Mapping, MappingError, Member
 from comitia.checker.conformance.mapping_base import bundled_mappings
+from comitia.checker.conformance.mapping_reader import parse_mapping, read_mapping
 from comitia.checker.conformance.spec_lookup import SPECS
 from comitia.checker.conformance.unused_keys import unused_for_histories, unused_for_traces
 from comitia.model.diagnostics import TraceError

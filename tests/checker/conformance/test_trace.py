@@ -8,7 +8,8 @@ from typing import Any
 
 import pytest
 from comitia.checker.conformance.logs import json_places
-from comitia.checker.conformance.mapping import Mapping, read_mapping
+from comitia.checker.conformance.mapping import Mapping
+from comitia.checker.conformance.mapping_reader import read_mapping
 from comitia.checker.conformance.trace import parse_trace, read_trace
 from comitia.checker.conformance.trace_schema import schema
 from comitia.model.diagnostics import InputError, TraceError

@@ -15,7 +15,7 @@ import pytest
 from comitia.checker.conformance.binding.state_values import StateValues
 from comitia.checker.conformance.binding.subject import Subject
 from comitia.checker.conformance.binding.trace_program import _subsequence
-from comitia.checker.conformance.mapping import parse_mapping
+from comitia.checker.conformance.mapping_reader import parse_mapping
 from comitia.checker.conformance.trace import parse_trace
 from comitia.checker.interpreted.program import Program
 from comitia.model.diagnostics import EvaluationError
