@@ -53,7 +53,7 @@ CASES = [
     ("raft", "mine.log --spec raft --mapping mine.toml", 3, "A behaviour matches"),
     ("raft", "mine.log --spec Mine.tla --mapping mine.toml", 3, "A behaviour matches"),
     ("coin", f"three.ndjson {COIN} small.toml --github", 1, "::error file=three.ndjson,line=3,"),
-    ("lock", f"{L} line-end-in-node.log", 1, "wrote by c2\\n::error::not from Comitia"),
+    ("lock", f'{L} --constant Client={{"c1","c2"}} line-end-in-node.log', 1, "wrote by c2\\n::error::not from Comitia"),
 ]
 GRANTED = '{"event": "granted", "client": "c1", "token": 1}\n'
 RELEASED = '{"event": "released", "client": "c1"}\n'
