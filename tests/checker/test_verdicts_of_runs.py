@@ -276,7 +276,7 @@ def test_a_log_is_judged_in_the_order_that_is_stated(lines, unstated, by_lines, 
     for order, code in ((None, unstated), ("lines", by_lines), ("ts", by_time)):
         result = invoke("validate", "run", "--spec", "Lock.tla", *(["--order", order] if order else []))
         assert result.exit_code == comitia.validate("run", "Lock.tla", order=order).exit_code == code
-        assert ("add `--order lines`" in result.stdout) == (order is None)
+        assert ("add `--order FIELD`" in result.stdout) == (order is None)
 
 
 @pytest.mark.parametrize(
