@@ -25,6 +25,8 @@ from .process_tree import ProcessTree, watchdog
 
 FORWARDED_SIGNALS = signal.SIGTERM, signal.SIGINT, signal.SIGHUP, signal.SIGQUIT, signal.SIGUSR1, signal.SIGUSR2
 POLL_SECONDS = 0.02
+RENEWAL_SECONDS = 2.0
+"""The longest pause between renewals, so that a long lease does not keep the program running after a restore."""
 GRACE_SHARE = 1 / 6
 """The share of the time to live that lies between SIGTERM and SIGKILL, when the lease is running out."""
 _PR_SET_PDEATHSIG = 1
@@ -38,7 +40,7 @@ class LockedProgram:
     def __init__(self, command: Sequence[str], ttl: float) -> None:
         self._command = command
         self._ttl = ttl
-        self._tenure = Tenure()
+        self._tenure = Tenure(renewal_seconds=RENEWAL_SECONDS)
         self._process: subprocess.Popen[bytes] | None = None
         # A program outside the terminal's process group could not read from the terminal.
         self._has_own_group = not _has_terminal()

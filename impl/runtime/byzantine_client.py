@@ -61,7 +61,7 @@ from .members.operations import (
 from .network.acquaintance import Acquaintance
 from .network.caller import Caller
 from .network.link import Link
-from .network.requests import Kind, Status
+from .network.requests import WAITS_FOR, Kind, Status
 from .network.routes import REREAD_SECONDS
 from .network.tls import Tls
 
@@ -142,15 +142,20 @@ def _is_exception(result: bytes) -> bool:
 
 
 class _Replica(Caller):
-    """A connection to one replica."""
+    """A connection to one replica. `awaited` has the members that it has last said it waits for."""
 
     def __init__(self, client: ByzantineClient, dest: str) -> None:
         super().__init__(client.identity, dest, client.acquaintances[dest])
+        self.awaited: list[str] = []
         self._client = client
 
     async def ask(self, kind: Kind, body: bytes, deadline: float) -> bytes:
         """Return the answer to a request. Raises OSError or ServiceError."""
         status, answer = await self.request(kind, body, deadline)
+        is_waiting = status is Status.NOT_LEADER and answer.startswith(WAITS_FOR)
+        # The replica may lie, so no text of its own reaches a message.
+        names = answer.removeprefix(WAITS_FOR).split(b",") if is_waiting else ()
+        self.awaited = [name for name in self._client.nodes if name.encode() in names]
         if status is not Status.DONE:
             raise ServiceError(f"{self.dest} is not serving")
         return answer
@@ -158,6 +163,7 @@ class _Replica(Caller):
     def told(self, status: Status, body: bytes) -> None:
         if status is not Status.DONE:
             raise ValueError(f"{self.dest} refuses a request: {body.decode()}")
+        self.awaited = []
         self._client.reply_received(CLIENT_CODEC.decode(body))
 
 
@@ -694,6 +700,11 @@ class ByzantineClient:
 
     def _explain_silence(self) -> str:
         """Return the likely reason for a missing answer."""
-        missing = {name: link.reason for name, link in self._links.items() if link.connection is None}
+        missing: dict[str, str] = {}
+        for name, link in self._links.items():
+            if link.connection is None:
+                missing[name] = link.reason
+            elif link.connection.awaited:
+                missing[name] = f"waits for {','.join(link.connection.awaited)}"
         reasons = ", ".join(f"{name}: {reason}" for name, reason in missing.items()) or "all replicas are connected"
         return reasons if self._other is None else f"{reasons}; {self._other.advice}"

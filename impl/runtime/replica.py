@@ -220,6 +220,7 @@ class Replica(Receiver):
         self._reported_at = self._sightings_saved_at = 0.0
         self._logged_leader: str | None = None
         self._was_stranded = False
+        self._has_caught_up = False
         self._checkpoints = Checkpoints(
             self._storage, self._writer, checked, compact_bytes, self.counters, self.log, self._is_awake.set
         )
@@ -516,15 +517,18 @@ class Replica(Receiver):
             advice = f"run `comitia client add` or `comitia replace`. If {self.name} is to found a cluster, start it"
             advice += " with an empty folder and without --joining"
             self.log.info("the member is joining, so it waits until a cluster adds it", extra={"advice": advice})
-        if self._withholds_locks:
-            advice = f"unless that has been done, {RESUME_LOCKS}"
-            self.log.warning("the cluster began with a saved state, so locks are withheld", extra={"advice": advice})
         if self._peers.missing_confirmers:
             note = self._metadata.location_note
             advice = f"if it is the member's latest data, you may delete {note} and start again"
             self.log.warning(
                 "the folder is a copy, so the member waits for others to confirm it", extra={"advice": advice}
             )
+
+    def _warn_of_withheld_locks(self) -> None:
+        """Warn if locks are withheld. Call this after the replay, since the log may have the end of that wait."""
+        if self._withholds_locks:
+            advice = f"unless that has been done, {RESUME_LOCKS}"
+            self.log.warning("the cluster began with a saved state, so locks are withheld", extra={"advice": advice})
 
     # Inputs ----------------------------------------------------------------------------------------------------------
 
@@ -773,6 +777,9 @@ class Replica(Receiver):
         edits = self._admission.edits
         if edits is not None and (ticks or has_checkpoint) and member.has_caught_up:
             edits.record_if_due(saves_alone=member.saves_alone, is_urgent=has_checkpoint)
+        if not self._has_caught_up and member.has_caught_up:
+            self._has_caught_up = True
+            self._warn_of_withheld_locks()
         if member.addresses is not self._connected:
             await self._follow_membership()
         if self._unlisted:

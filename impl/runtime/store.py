@@ -90,13 +90,15 @@ class Tenure:
     """The time of `holder_clock` `until` which a lease is known to last. `has_ended` is set once it is over.
 
     It counts only in the holder's `process`, because a forked one does not learn of the end. `trouble` says why no more
-    time is left, as the predicate of a sentence about the lease.
+    time is left, as the predicate of a sentence about the lease. Only a renewal finds out that the lease was revoked or
+    its cluster replaced, so the holder may ask for one at least every `renewal_seconds`.
     """
 
     until: float = 0.0
     has_ended: bool = False
     process: int = 0
     trouble: str = _NOT_RENEWED
+    renewal_seconds: float = math.inf
 
     @property
     def seconds_left(self) -> float:
@@ -228,6 +230,8 @@ class AsyncStore:
 
     async def revoke(self, lease: int) -> bool:
         """End `lease`, delete its keys and release its locks. Return False if it had ended already."""
+        if lease == wire.GRACE_LEASE:  # Programs use this number for "no lease", which must not resume the locks.
+            return False
         if lease in self._tenures:
             self._tenures[lease].has_ended = True
         return await self.send(wire.Revoke(lease), bool)
@@ -237,7 +241,7 @@ class AsyncStore:
 
         First stop every client that may hold a lock of the old cluster.
         """
-        return await self.revoke(wire.GRACE_LEASE)
+        return await self.send(wire.Revoke(wire.GRACE_LEASE), bool)
 
     def holds(self, number: int, seconds: float = 0) -> bool:
         """Return True if an open `lock` or `lease` block with this token or lease is sure to hold for `seconds` more.
@@ -343,7 +347,8 @@ class AsyncStore:
     async def _keep_alive(self, lease: int, ttl: float, tenure: Tenure) -> None:
         while not tenure.has_ended:
             # Renew when a third of the time to live has passed.
-            await asyncio.sleep(max(FIRST_POLL_SECONDS, tenure.seconds_left - ttl * 2 / 3))
+            pause = min(tenure.seconds_left - ttl * 2 / 3, tenure.renewal_seconds)
+            await asyncio.sleep(max(FIRST_POLL_SECONDS, pause))
             may_go_on = await self._try_to_renew(lease, ttl, tenure)
             if not may_go_on:
                 tenure.has_ended = True

@@ -9,7 +9,7 @@ from typing import Any
 
 from ...quorum import majority, tolerated_byzantine_faults
 from ..client import Client
-from ..errors import ServiceError
+from ..errors import NotLeader, ServiceError
 from ..machine import Likeness, Saves
 from ..protocol import ServiceClient
 
@@ -67,6 +67,16 @@ async def disputes(client: ServiceClient) -> list[str]:
         for question in questions:
             question.cancel()
     return sorted(descriptions) if len(descriptions) > _count_liars(client) else []
+
+
+async def withholds_locks(client: ServiceClient) -> bool:
+    """Wait until a quorum serves, and return True if the members say that they withhold locks. Raises ServiceError."""
+    await client.check_health()
+    votes = Counter("withholds_locks_until" in status for status in await statuses(client) if "error" not in status)
+    liars = _count_liars(client)
+    if max(votes.values(), default=0) <= liars:
+        raise NotLeader(None, "too few members have given their status")
+    return votes[True] > liars
 
 
 async def describe_origin(client: ServiceClient, state: bytes) -> Saves:

@@ -33,7 +33,6 @@ from comitia.impl.runtime.classes.methods import methods_of
 from comitia.impl.runtime.classes.service import SWITCH, Service, Switch
 from comitia.impl.runtime.classes.values import ValueType
 from comitia.impl.runtime.cluster import PROTOCOLS, make_cluster
-from comitia.impl.runtime.coordination import GRACE_LEASE
 from comitia.impl.runtime.members.sessions import NEW_SESSION, Sessions, apply_command, envelope
 from comitia.impl.runtime.processes import Processes, free_addresses
 
@@ -281,7 +280,7 @@ def test_a_backup_has_the_index_and_the_store_beside_the_class(tmp_path, protoco
             await cluster.start()
             assert await add(cluster, "new") == ["old", "new"]
             async with connect_async(cluster.file, timeout=PATIENCE_SECONDS) as store:
-                assert await store.revoke(GRACE_LEASE)
+                assert await store.resume_locks()
                 async with store.lock("board", 600) as later:
                     assert later > token and await store.get("key") == "value"
 

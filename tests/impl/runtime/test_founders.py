@@ -25,8 +25,9 @@ def test_a_quorum_of_emptied_folders_serves_nothing(tmp_path, protocol):
                 (tmp_path / name).rename(tmp_path / f"{name}.unmounted")
             await cluster.start(*emptied)
             await until(lambda: awaited(cluster) == {name: ["n1"] for name in emptied})
-            with pytest.raises(NotLeader):
-                await cluster.client.check_health(1.5)
+            async with open_client(cluster.file) as client:
+                with pytest.raises(NotLeader, match="n2: waits for n1"):
+                    await client.check_health(1.5)
 
             await cluster.start("n1")
             if protocol == "raft":

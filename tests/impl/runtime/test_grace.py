@@ -5,6 +5,8 @@ import subprocess
 import sys
 
 import pytest
+from click.testing import CliRunner
+from comitia.impl.commands.services import client
 from comitia.impl.runtime import back_up, connect_async, recover, restore, survey
 from comitia.impl.runtime.coordination import Acquire
 from comitia.impl.runtime.errors import MustRestart
@@ -13,7 +15,7 @@ from comitia.impl.runtime.processes import free_addresses
 
 from .deployment import PATIENCE_SECONDS, Deployment, deployed
 from .sites import LAST_RELEASE, MAIN, RELEASE_0_9, unpack_release
-from .support import run
+from .support import Counter, run
 
 pytestmark = pytest.mark.slow
 
@@ -106,6 +108,7 @@ def test_no_lock_is_granted_while_an_earlier_one_may_last(tmp_path, caplog, prot
                     async with store.lock("deploy", timeout=1.2):
                         pytest.fail("the lock has a second holder")
                 assert cluster.replicas["n1"].status()["withholds_locks_until"] == "resume-locks"
+                assert not await store.revoke(0)
                 assert await store.resume_locks() and not await store.resume_locks()
                 assert await store.transaction(**claim)
                 async with store.lock("deploy", timeout=PATIENCE_SECONDS) as token:
@@ -114,7 +117,7 @@ def test_no_lock_is_granted_while_an_earlier_one_may_last(tmp_path, caplog, prot
     run(main)
 
 
-def test_the_wait_outlasts_restarts_until_the_command_ends_it(tmp_path):
+def test_the_wait_outlasts_restarts_until_the_command_ends_it(tmp_path, caplog):
     async def main():
         async with deployed(tmp_path, "raft", size=1, machine=KeyValueStore) as cluster:
             await back_up(cluster.file, tmp_path / "monday.backup")
@@ -137,7 +140,51 @@ def test_the_wait_outlasts_restarts_until_the_command_ends_it(tmp_path):
             assert waited.returncode == 1 and waited.stderr.startswith("Warning: the cluster began with a saved state")
             ended = await asyncio.to_thread(subprocess.run, line, capture_output=True, text=True, check=True)
             assert ended.stdout == "Locks are granted again.\n"
+            assert "so locks are withheld" in caplog.text
+            await cluster.stop(keeps_log=True)
+            caplog.clear()
+            await cluster.start()
             assert (await take_lock(cluster))[1]
+            assert "withheld" not in caplog.text
+
+    run(main)
+
+
+@pytest.mark.parametrize("protocol", ["raft", "pbft"])
+def test_the_command_that_resumes_locks_never_reaches_a_machine_of_bytes(tmp_path, protocol):
+    commands = []
+
+    class Listener(Counter):
+        def apply(self, command):
+            commands.append(command)
+            return b""
+
+    async def main():
+        async with deployed(tmp_path, protocol, size=1, machine=Listener) as cluster:
+            line = ["--cluster", str(cluster.file), "resume-locks"]
+            ended = await asyncio.to_thread(CliRunner().invoke, client, line)
+            assert (ended.exit_code, ended.stdout, commands) == (0, "No lock was withheld.\n", [])
+
+    run(main)
+
+
+def test_a_program_under_a_long_lease_is_stopped_soon_after_a_restore(tmp_path):
+    async def main():
+        async with deployed(tmp_path, "raft", size=1, machine=KeyValueStore) as cluster:
+            await back_up(cluster.file, tmp_path / "monday.backup")
+            line = ["client", "--cluster", cluster.file, "lock", "--ttl", str(TTL_SECONDS), "deploy", "cat"]
+            pipes = dict.fromkeys(("stdin", "stdout", "stderr"), subprocess.PIPE)
+            holder = await asyncio.create_subprocess_exec(sys.executable, "-c", MAIN, *line, **pipes)
+            try:
+                holder.stdin.write(b"running\n")
+                assert await holder.stdout.readline() == b"running\n"
+                await cluster.stop()
+                await restore(tmp_path / "monday.backup", cluster.file, in_place=True)
+                await cluster.start()
+                assert b"may have ended with its cluster" in await asyncio.wait_for(holder.stderr.read(), 30)
+            finally:
+                holder.stdin.close()
+                await holder.wait()
 
     run(main)
 

@@ -32,7 +32,6 @@ from comitia.impl.runtime import (
     survey,
 )
 from comitia.impl.runtime.cluster import open_client
-from comitia.impl.runtime.coordination import GRACE_LEASE
 from comitia.impl.runtime.keyvalue import KeyValueStore
 from comitia.impl.runtime.members.sessions import apply_command
 
@@ -237,7 +236,7 @@ def test_lost_writes_end_locks_and_watches(tmp_path, protocol):
                     for revision in revisions:
                         with pytest.raises(HistoryGone):
                             await anext(store.watch(after=revision))
-                    await store.revoke(GRACE_LEASE)
+                    await store.resume_locks()
                     tokens.append(await held.enter_async_context(store.lock("L", ttl=600, timeout=0)))
                     assert tokens[-1] > tokens[-2]
                     if not revisions:
