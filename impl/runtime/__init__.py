@@ -21,9 +21,9 @@ Now and then a checkpoint of the state replaces the log (`checkpoints`, `snapsho
 rest again, so the log must keep its meaning. Hence a new rule takes effect at a position of the log, never at a
 restart. That holds for the versions of a user's class (`classes`) and for the releases of Comitia (`releases`).
 
-`admission` explains which folders and programs may take part. Where the membership is fixed, an operator replaces a
-member by moving the state to a new cluster (`seal`, `admin`), and clients move with it (`following`). specs/service and
-specs/replacement have the specifications.
+`startup` has the steps of a start, and `admission` explains which folders and programs may take part. Where the
+membership is fixed, an operator replaces a member by moving the state to a new cluster (`seal`, `admin`), and clients
+move with it (`following`). specs/service and specs/replacement have the specifications.
 """
 
 import sys

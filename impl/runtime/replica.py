@@ -8,7 +8,8 @@ them.
 The replica connects these parts:
 
   member       the protocol's core, with the state machine and its clients
-  admission    rebuilds the member from its folder, and decides whether this folder and this code may take part
+  startup      rebuilds the member from its folder, and decides when this folder and this code may take part
+  admission    checks the folder for that, and prepares it for the next start
   router       passes clients' requests to the member
   checkpoints  stores the member's effects, and replaces the log by a saved state from time to time
   keeper       fetches and deletes the files of large states
@@ -31,16 +32,11 @@ from typing import Any
 
 from ... import __version__  # pyright: ignore[reportMissingImports]
 from ..quorum import majority
-from .admission import Admission
 from .checkpoints import Checkpoints
-from .classes.digests import Digests
-from .classes.rollout import Rollout
 from .client import TIMEOUT_SECONDS
-from .coordination import RESUME_LOCKS
 from .errors import Diverged, MachineFailed, SaveFailed, ServiceError, StorageDamaged, WrongCode
 from .exports import Exports
-from .first_state import Beginning, choose_beginning
-from .guarded_machine import GuardedMachine
+from .first_state import Beginning
 from .logs import Log, failure_fields
 from .machine import UNKNOWN_SAVES, Saves, StateMachine
 from .members.member import Letter
@@ -50,17 +46,15 @@ from .network.handshake import Identity
 from .network.incoming import Incoming
 from .network.tls import OPERATOR, Tls
 from .network.transport import Receiver, Transport
-from .parting import check_inherited
-from .peers import Peers
 from .protocol import Consensus, Raft, Traits
-from .removals import Removals
 from .routing import Router
 from .salvage import Replay, Salvage, Salvaged
 from .seal import Seal
 from .snapshots.keeper import StateKeeper
 from .snapshots.value_digests import VALUE_BYTES
+from .startup import NodeList, Startup, cannot_add_nodes
 from .storage.disk import DiskStorage
-from .storage.interface import Notebook, Recovered, Storage
+from .storage.interface import Recovered, Storage
 from .watches import LocalLeaderWatch
 
 TICK_SECONDS = 0.05
@@ -87,10 +81,6 @@ _CLOCK = getattr(time, "CLOCK_BOOTTIME", time.CLOCK_MONOTONIC)
 _STRANDED = "is stranded: it has left the view alone, and takes no part until the next view change"
 _RECOVER = "correct the code, and run `comitia recover --machine MODULE:CLASS`; see docs/run/classes.md"
 _CURE = "Stop the primary cleanly, and start it again; see docs/run/troubleshoot.md"
-
-
-def _cannot_add_nodes(_nodes: Mapping[str, str]) -> None:
-    raise ServiceError("the program gives `nodes` itself")
 
 
 class Replica(Receiver):
@@ -148,17 +138,8 @@ class Replica(Receiver):
         is_handover: bool | None = None,
         trusted_network: bool = False,
         without_notes: bool = False,
-        add_nodes: Callable[[Mapping[str, str]], None] = _cannot_add_nodes,
+        add_nodes: Callable[[Mapping[str, str]], None] = cannot_add_nodes,
     ) -> None:
-        if name not in nodes:
-            raise ValueError(f"{name!r} is none of the nodes {', '.join(nodes)}")
-        if (folder is None) == (storage is None):
-            raise ValueError("a replica needs a folder or a storage, and not both")
-        if not (storage is None or isinstance(storage, Notebook) or without_notes):
-            raise ValueError(
-                f"{type(storage).__name__} is no `Notebook`, so replicas that have lost their data would serve an empty"
-                " state. Implement that interface, or accept the risk with `without_notes=True`"
-            )
         if administrators is not None and tls is None:
             raise ValueError("administrators are named by their certificates, so they need TLS")
         if administrators is None and tls is not None:
@@ -171,17 +152,26 @@ class Replica(Receiver):
         self.log = Log(member=name)
         self._protocol: Consensus = protocol or Raft()
         self._seal = Seal()
-        identity = {"cluster": cluster, "member": name, "protocol": self._protocol.name}
-        self._storage: Storage = storage or DiskStorage(folder or "", identity, replaces=replaces)
         if is_handover is None:
             is_handover = not first_revision
         beginning = Beginning(
             initial_state, first_revision, bool(replaces), lock_seconds, saved_by, withholds_keys, is_handover
         )
-        if isinstance(self._storage, DiskStorage):
-            beginning = choose_beginning(beginning, self._storage.folder, cluster)
-        self._guarded = GuardedMachine(name, self.nodes, cluster, self._protocol, machine, self._storage, beginning)
-        self._admission = Admission(self._guarded)
+        self._startup = startup = Startup(
+            name,
+            self.nodes,
+            machine,
+            folder,
+            storage,
+            cluster=cluster,
+            protocol=self._protocol,
+            beginning=beginning,
+            replaces=replaces,
+            without_notes=without_notes,
+        )
+        self._storage = startup.storage
+        self._guarded = startup.guarded
+        self._admission = startup.admission
         self._salvage = Salvage(self._guarded)
         checked = self._admission.checked
 
@@ -202,9 +192,8 @@ class Replica(Receiver):
         self._listen_at = listen or nodes[name]
         self._needs_loopback = tls is None and not trusted_network
         self._tick_seconds = _tick_length(election_timeout, tick_seconds, self._protocol.traits)
-        # A successor without an initial state has lost every write, whatever its first revision.
-        announced_revision = None if beginning.state is None else beginning.first_revision
-        self._identity = Identity(cluster, name, "member", tls, nodes[name], frozenset(replaces), announced_revision)
+        revision = startup.announced_revision
+        self._identity = Identity(cluster, name, "member", tls, nodes[name], frozenset(replaces), revision)
         self._client = self._protocol.make_client(nodes, cluster, tls, (name, self._router.request_here))
 
         self._writer = ThreadPoolExecutor(1, f"{name}-disk")
@@ -214,9 +203,7 @@ class Replica(Receiver):
         self._is_stopping = False
         self._failure: ServiceError | None = None
         self._connected: Mapping[str, str] | None = None
-        self._add_nodes = add_nodes
-        self._listed = set(nodes)
-        self._unlisted = frozenset[str]()
+        self._node_list = NodeList(name, nodes, add_nodes)
         self._reported_at = self._sightings_saved_at = 0.0
         self._logged_leader: str | None = None
         self._was_stranded = False
@@ -332,18 +319,13 @@ class Replica(Receiver):
         if self._guarded.reproduction is not None:
             # A digest may give away a small state, and a Byzantine member tells its status to strangers.
             status |= self._guarded.reproduction.status(has_digests=self._member.faults.trusts_peers)
-        if self._withholds_locks:
+        if self._startup.withholds_locks:
             status["withholds_locks_until"] = "resume-locks"
         if self._member.is_stranded:
             status["stranded"] = True
         if self._seal.is_set:
             status["sealed"] = True
         return status
-
-    @property
-    def _withholds_locks(self) -> bool:
-        store = self._admission.checked.coordinated_store
-        return store is not None and store.withholds_locks
 
     def gauges(self) -> dict[str, object]:
         """Return `status` and the other current values for the metrics. Those that do not apply are None."""
@@ -356,7 +338,7 @@ class Replica(Receiver):
             "state_bytes": checked.saved_bytes,
             "folder_bytes": self._storage.used_bytes() if isinstance(self._storage, DiskStorage) else None,
             "leases": checked.count_leases(),
-            "withholds_locks": None if checked.coordinated_store is None else self._withholds_locks,
+            "withholds_locks": None if checked.coordinated_store is None else self._startup.withholds_locks,
             "certificate_expiry_timestamp_seconds": None if tls is None else tls.expiry.seconds,
         }
 
@@ -415,7 +397,7 @@ class Replica(Receiver):
         self.log.info("started", extra={"address": ", ".join(bound), "records": len(recovered.records)})
         self._started_at = time.clock_gettime(_CLOCK)
         self._ticks = 0
-        self._router.is_serving = not (self._metadata.is_copy or self._is_edited or self._peers.awaited)
+        self._router.is_serving = self._startup.may_serve_at_once
         self._running = loop.create_task(self._run())
 
     async def close(self) -> None:
@@ -464,71 +446,26 @@ class Replica(Receiver):
 
     def _assemble(self, recovered: Recovered) -> None:
         """Create the member and the parts around it. Raises ServiceError if the folder is not admitted."""
-        admission = self._admission
-        with admission.noting_refusal():
-            member, metadata = admission.admit(recovered, self._seal)
-        self._member = member
-        self._metadata = metadata
-        self._router.member = member
-        earlier = [*metadata.origin.founders, *(name for name, seen in metadata.sightings.items() if seen.is_retired)]
-        # A folder gets its identity after its note of removals. If that is missing since, the operator has deleted it.
-        earlier = [] if metadata.marks else earlier
-        self._removals = self._router.removals = Removals(member, self._guarded.notebook, earlier)
-        self._removals.follow()
-        history = admission.history
-        self._rollout = None if history is None else Rollout(self.name, history, self.submit, self.log)
-        self._digests = None if history is None else Digests(history.service, member.results.note, self.log)
-        self._peers = Peers(
-            self.name,
-            self.nodes,
-            member,
-            metadata,
-            admission.repair,
-            self._stop,
-            self._seal,
-            self._rollout,
-            admission.edits,
-            admission.reproduction,
-            self._removals,
-        )
+        startup = self._startup
+        startup.assemble(recovered, self._seal, self.submit, self._stop)
+        self._member = self._router.member = member = startup.member
+        self._removals = self._router.removals = startup.removals
+        self._metadata = startup.metadata
+        self._rollout = startup.rollout
+        self._digests = startup.digests
+        self._peers = startup.peers
         self._transport = Transport(self._identity, self, self._peers, self._protocol.frame_limit)
-        self._peers.settle_identity()
-        self._transport.announce_identity(metadata.marks)
+        self._transport.announce_identity(self._metadata.marks)
         self._peers.identity_changed = self._transport.announce_identity
         member.address_in_use = self._transport.address_in_use
         self._keeper = StateKeeper(member, self._transport, self._deliver, self._stop, self._save_again)
         self._checkpoints.resume(member, self._keeper, recovered)
-        if admission.parting is not None and admission.parting.saved is not None:
+        parting = self._admission.parting
+        if parting is not None and parting.saved is not None:
             # Each clean stop may leave the file of a large state.
-            self._keeper.note_stored(admission.parting.saved.checkpoint)
+            self._keeper.note_stored(parting.saved.checkpoint)
             self._keeper.delete_unused()
-        self._log_reasons_to_wait()
-
-    def _log_reasons_to_wait(self) -> None:
-        history = self._admission.history
-        if self._is_edited and len(self._member.voters) > 1:
-            fields: dict[str, object] = {"advice": "start the others with it too, or go back to the previous code"}
-            if history is not None:
-                fields["edited"] = sorted(history.edits)
-            self.log.warning("the code may be edited, so the member waits for all others", extra=fields)
-        if founders := self._peers.unmet_founders:
-            self.log.info("the folder is empty, so the member waits for all founders", extra={"founders": founders})
-        if self._member.is_joining:
-            advice = f"run `comitia client add` or `comitia replace`. If {self.name} is to found a cluster, start it"
-            advice += " with an empty folder and without --joining"
-            self.log.info("the member is joining, so it waits until a cluster adds it", extra={"advice": advice})
-        if self._peers.missing_confirmers:
-            note = self._metadata.location_note
-            advice = f"if it is the member's latest data, you may delete {note} and start again"
-            self.log.warning(
-                "the folder is a copy, so the member waits for others to confirm it", extra={"advice": advice}
-            )
-
-    def _warn_of_withheld_locks(self) -> None:
-        """Warn if locks are withheld. Call this after the replay, since the log may have the end of that wait."""
-        if self._withholds_locks:
-            advice = f"unless that has been done, {RESUME_LOCKS}"
-            self.log.warning("the cluster began with a saved state, so locks are withheld", extra={"advice": advice})
+        startup.log_reasons_to_wait()
 
     # Inputs ----------------------------------------------------------------------------------------------------------
 
@@ -640,33 +577,10 @@ class Replica(Receiver):
         """Connect to the other members, and stay passive until they have accepted this folder and this code."""
         await self._follow_membership()
         while self._failure is None and not self._is_stopping:
-            if self._rollout is not None:
-                self._negotiate_edit(self._rollout)
-            if not self._peers.awaited:
-                self._begin_serving()
+            if self._startup.try_to_confirm(self._transport):
+                self._router.is_serving = True
                 return
             await asyncio.sleep(self._tick_seconds)
-
-    def _negotiate_edit(self, rollout: Rollout) -> None:
-        if self._is_edited:
-            rollout.advance_edit(self._member.voters)
-        if rollout.must_report:
-            report = self._peers.next_report(is_replaying=True)
-            if report is not None:
-                self._transport.send_report(report)
-
-    def _begin_serving(self) -> None:
-        if self._admission.history is not None:
-            check_inherited(self._member, self._admission.history, self.log)
-        if self._admission.edits is not None:
-            self._admission.edits.accept()
-        self._metadata.accept_location()
-        self._router.is_serving = True
-
-    @property
-    def _is_edited(self) -> bool:
-        guard = self._admission.history or self._admission.edits
-        return guard is not None and guard.is_waiting
 
     async def _follow_membership(self) -> None:
         self._connected = self._member.addresses
@@ -675,28 +589,8 @@ class Replica(Receiver):
         self._removals.follow()
         # Only a founder could begin the cluster again from its node list.
         if self._metadata.origin.founders:
-            self._unlisted = self._member.members - self._listed
+            self._node_list.follow(self._member.members)
         await self._transport.connect(self._connected, self.nodes)
-
-    def _list_members(self) -> None:
-        """Put new members into the node list, or else a start with an empty folder would not wait for them.
-
-        A replayed log also names members that have left since, so only those count that can be reached.
-        """
-        links = self._transport.links
-        reached = {name: links[name].address_in_use for name in self._transport.connected if name in self._unlisted}
-        if not reached:
-            return
-        self._listed.update(reached)
-        self._unlisted -= self._listed
-        try:
-            self._add_nodes(reached)
-        except ServiceError as error:
-            advice = f"add them, or {self.name} may serve an empty state if it starts without its folder"
-            fields = {"members": reached, "reason": str(error), "advice": advice}
-            self.log.warning("the node list lacks members", extra=fields)
-        else:
-            self.log.info("added members to the cluster file", extra={"members": reached})
 
     def _report(self) -> None:
         """Compare results with the other members, and tell them of this member's progress."""
@@ -779,11 +673,11 @@ class Replica(Receiver):
             edits.record_if_due(saves_alone=member.saves_alone, is_urgent=has_checkpoint)
         if not self._has_caught_up and member.has_caught_up:
             self._has_caught_up = True
-            self._warn_of_withheld_locks()
+            self._startup.warn_of_withheld_locks()
         if member.addresses is not self._connected:
             await self._follow_membership()
-        if self._unlisted:
-            self._list_members()
+        if self._node_list.unlisted:
+            self._node_list.add_reached(self._transport)
         if self._checkpoints.is_due() and self._failure is None and not self._admission.is_replaying:
             await self._checkpoints.begin()
 
