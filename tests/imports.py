@@ -15,7 +15,15 @@ def syntax_tree(path):
 
 @cache
 def import_statements(path):
-    return [node for node in ast.walk(syntax_tree(path)) if isinstance(node, ast.Import | ast.ImportFrom)]
+    return [node for node in _statements(syntax_tree(path)) if isinstance(node, ast.Import | ast.ImportFrom)]
+
+
+def _statements(node):
+    """Yield the statements within a node. `ast.walk` would spend most of its time in expressions."""
+    for name in ("body", "orelse", "finalbody", "handlers", "cases"):
+        for inner in getattr(node, name, ()):
+            yield inner
+            yield from _statements(inner)
 
 
 def python_files(*folders):

@@ -54,7 +54,6 @@ REFERENCE += ["linearizability", "model-based-testing", "python-systems"]
     but=[
         "README.md",
         "docs/start/editors.md",
-        "docs/start/first-service.md",
         "docs/start/first-spec.md",
         "docs/test-code/raft-libraries.md",
     ]

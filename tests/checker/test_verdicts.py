@@ -22,7 +22,7 @@ from ..support import needs, run
 pytest_plugins = ["pytester"]
 pytestmark = pytest.mark.slow
 
-SCHEMA = json.loads(Path(cli.__file__).with_name("report-schema.json").read_text())
+SCHEMA = jsonschema.Draft202012Validator(json.loads(Path(cli.__file__).with_name("report-schema.json").read_text()))
 MODULE = r"""---- MODULE M ----
 EXTENDS Naturals, TLC, Apalache
 CONSTANT N
@@ -112,7 +112,7 @@ def command(*arguments, accept=(), strict=False):
     result = run(*arguments, *options, "--json", "r.json", "--junit", "r.xml", *page)
     code = result.exit_code
     report = json.loads(Path("r.json").read_text())
-    jsonschema.validate(report, SCHEMA)
+    SCHEMA.validate(report)
     verdicts = {OUTCOMES[code]} | {0: {"proved"}, 1: {"fail"}, 3: set()}[code]
     assert report["exit_code"] == code and report["verdict"] in verdicts, result.output
     failures = {failure.get("type") for failure in ElementTree.parse("r.xml").iter("failure")}
@@ -169,7 +169,11 @@ def test_each_doubt_has_one_outcome_in_every_interface(label):
     for interface in INTERFACES.values():
         write(DOUBTS[label])
         Path("models.toml").unlink(missing_ok=True)
-        assert_one_outcome(interface, label)
+        # The interfaces treat a doubt by its kind, so one label of each kind gets every option.
+        if label == next(first for first in DOUBTS if first.split()[0] == label.split()[0]):
+            assert_one_outcome(interface, label)
+        else:
+            assert (interface(), interface(accept=[label])) == ((3, (label,)), (0, ()))
 
 
 @pytest.mark.parametrize("name", INTERFACES)

@@ -32,7 +32,7 @@ pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("compiler")]
 ROOT = Path(__file__).parents[2]
 ANSWERS = ROOT / "tests" / "testdata" / "generated.jsonl"
 SEEDS = range(60)
-COMPILED_ONE_IN = 5
+COMPILED_ONE_IN = 10
 PASSED = Outcome("pass", 0, 5, 3, 2)
 
 

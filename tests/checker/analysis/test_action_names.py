@@ -82,7 +82,6 @@ def require_same_steps(program):
         states += [after for after in dict(steps) if after not in states][: MAX_STATES - len(states)]
 
 
-@pytest.mark.full(after=7)
 @pytest.mark.parametrize("relation", NAMES)
 def test_every_tool_has_the_names_of_the_search(tmp_path, relation):
     path, names = model(tmp_path, relation), NAMES[relation].split()

@@ -57,7 +57,6 @@ def without_pointer(text: str) -> str:
     return text.replace(f"\n  hint:     {NOTATION_HINT}", "")
 
 
-@pytest.mark.full(after=573)
 @every_case
 def test_the_message(path: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, regenerate: bool) -> None:
     case = read_archive(path)

@@ -176,7 +176,7 @@ def test_a_check_that_is_stopped_while_it_compiles_leaves_no_executable(
     )
 
 
-@pytest.mark.full(but=["comitia mutate", "comitia-tlc"])
+@pytest.mark.full
 @pytest.mark.parametrize("command", ["comitia check", "comitia sweep --constant N=1", "comitia mutate", "comitia-tlc"])
 def test_a_failing_compiler_is_reported_during_the_search(tmp_path: Path, command: str) -> None:
     endless = "EXTENDS Naturals\nCONSTANT N\nVARIABLE x\nInit == x = 0\nNext == x' = x + N"

@@ -349,7 +349,7 @@ Low == <>[](\\E p \\in P : n[p] < 6)
 COUNTED_CONFIG = "CONSTANT P = {p1, p2, p3}\nINIT Init\nNEXT Next\nCHECK_DEADLOCK FALSE\n"
 
 
-@pytest.mark.full(only=["1-", "1-SYMMETRY Perms", "1-VIEW Shown", "2-SYMMETRY Perms"])
+@pytest.mark.full
 @pytest.mark.parametrize("more", ["", "SYMMETRY Perms", "VIEW Shown"])
 @pytest.mark.parametrize("workers", [1, 2, 8])
 def test_wide_and_exact_fingerprints_avoid_collisions(
@@ -405,7 +405,7 @@ def test_fingerprints_are_spread_out_under_symmetry(tmp_path: Path) -> None:
     assert known.observed < 20 * stats.distinct**2 / 2**64, "the least distance of so many random numbers"
 
 
-@pytest.mark.full(but=["SYMMETRY Perms"])
+@pytest.mark.full
 @pytest.mark.parametrize("more", ["", "SYMMETRY Perms", "VIEW Shown"])
 def test_the_behaviour_graph_is_exact_where_fingerprints_are_not(
     tmp_path: Path, more: str, monkeypatch: pytest.MonkeyPatch

@@ -292,7 +292,7 @@ HUGE_INIT = "Init == x \\in {f \\in SUBSET SUBSET (1..5) : IsFull(f)}\nNext == x
 HUGE_NEXT = "Init == x = {}\nNext == x' = CHOOSE f \\in SUBSET SUBSET (1..5) : IsFull(f \\ x)"
 
 
-@pytest.mark.full(but=["temporal"])
+@pytest.mark.full
 @pytest.mark.parametrize(
     ("formulas", "more", "place"),
     [(HUGE_INIT, "", ":5:22"), (HUGE_INIT, "PROPERTY Settles", ":5:22"), (HUGE_NEXT, "", ":6:27")],
@@ -373,7 +373,7 @@ def test_failed_checkpoints_are_reported_during_the_search_and_once_at_its_end(t
     assert sum("checkpoint" in warning for warning in worded(result.warnings)) == 1
 
 
-@pytest.mark.full(but=["INVARIANT Short"])
+@pytest.mark.full
 @pytest.mark.parametrize("config", ["", "INVARIANT Short"])
 def test_a_search_moves_to_disk_although_its_behaviour_does_not_fit_in_memory(tmp_path, monkeypatch, config):
     text = r"""---- MODULE History ----

@@ -112,7 +112,7 @@ MAX_STATES = 20_000
 MODELS = [one for one in catalog() if one.verdict in ("pass", "property") and 0 < (one.generated or 0) < MAX_STATES]
 
 
-@pytest.mark.full(but=["address,undefined-service/queries", "thread-service/queries"])
+@pytest.mark.full
 @pytest.mark.parametrize("model", one_for_each_module(MODELS))
 def test_a_model_of_the_catalog(sanitizer: str, model: CatalogModel) -> None:
     # Hunts would compile the same modules again. `test_every_kind_of_search` covers their runtime.
@@ -136,7 +136,7 @@ int main() {
 """
 
 
-@pytest.mark.full(but=["thread"])
+@pytest.mark.full
 def test_a_race_and_a_use_after_reset_are_noticed(sanitizer: str, compiler: compilers.Compiler) -> None:
     Path("faulty.cpp").write_text(FAULTY)
     compiler.run("", ["-I", str(cache_keys.RUNTIME), "faulty.cpp", "-o", "faulty"])

@@ -225,6 +225,7 @@ int main() {
 """
 
 
+@pytest.mark.full(but=["1-1"])
 @pytest.mark.parametrize(("has_ids", "extra_words"), [(0, 0), (1, 0), (1, 1)])
 def test_the_earlier_levels_hold_exactly_the_merged_states(tmp_path: Path, has_ids: int, extra_words: int) -> None:
     settings = f"#define HAS_IDS {has_ids}\n#define EXTRA_WORDS {extra_words}\n"

@@ -80,7 +80,7 @@ def _outcome(checker, path):
 
 
 @pytest.mark.slow
-@pytest.mark.sampled(10)
+@pytest.mark.sampled(20)
 @pytest.mark.parametrize("seed", range(20))
 def test_zones_agree_with_the_search(seed, tmp_path, monkeypatch):
     random = Random(seed)

@@ -40,7 +40,6 @@ def check(folder: Path, engine: Engine, body: str, config: str) -> CheckResult:
     return engine.check(model, Limits(), None, Options(vacuity=False))
 
 
-@pytest.mark.full(after=12)
 @pytest.mark.parametrize(
     ("definitions", "formula"),
     [

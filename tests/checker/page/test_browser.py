@@ -334,6 +334,7 @@ def test_a_report_in_a_browser(scenario, page, expect, ring):
     scenario(page, expect, ring)
 
 
+@pytest.mark.full(but=["choose_among_arguments"])
 @needs("playwright")
 @pytest.mark.parametrize("scenario", [explore_by_keyboard, choose_among_arguments])
 def test_the_explorer_in_a_browser(scenario, page, expect, ring):

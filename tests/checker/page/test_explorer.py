@@ -137,6 +137,7 @@ def test_the_steps_return_when_an_edit_is_undone(explore, page, expect):
     expect(page.locator("#stale, #edited")).to_have_text(["", ""])
 
 
+@pytest.mark.full
 def test_every_change_can_be_undone_and_redone(explore, page, expect):
     explorer = explore()
     expect(page.locator('#tools [aria-disabled="true"]')).to_have_text(["Back", "Undo", "Redo"])
@@ -191,6 +192,7 @@ def test_a_step_violates_an_action_property(explore, expect):
     explorer.expect_flags(4)
 
 
+@pytest.mark.full
 def test_the_flag_of_a_lesson_stays_at_its_step(explore, page, expect):
     run("check", "raft/lesson-forget-vote", "--engine", "interpreted", "--itf", "bug.json")
     explorer = explore(target="raft/lesson-forget-vote")
@@ -213,6 +215,7 @@ def test_a_deadlock_is_named(explore, page, expect, config, verdict, flags):
     expect(page.locator(".flag")).to_have_text(flags)
 
 
+@pytest.mark.full
 def test_a_vote_beyond_the_bounds_is_offered_and_marked(explore, page, expect):
     explorer = explore(target="raft")
     explorer.take("Timeout")
@@ -223,6 +226,7 @@ def test_a_vote_beyond_the_bounds_is_offered_and_marked(explore, page, expect):
     expect(explorer.verdict).to_have_text("exploring")
 
 
+@pytest.mark.full
 def test_a_search_shows_its_progress_and_can_be_cancelled(explore, page, expect, monkeypatch):
     monkeypatch.setattr("comitia.checker.interactive.explorer.MAX_SEARCHED_STATES", 10**9)
     write_counter("x < 4", "TRUE")

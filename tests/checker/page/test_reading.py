@@ -89,6 +89,7 @@ def test_a_tap_opens_the_details_beside_a_control_for_the_next_step(page, expect
     assert page.locator("#details").evaluate(BROKEN_WORDS) == []
 
 
+@pytest.mark.full
 def test_the_names_of_processes_are_whole_on_a_phone(page):
     page.set_viewport_size(PHONE)
     show(page, "check", "Commit.tla", *INTERPRETED)
@@ -96,6 +97,7 @@ def test_the_names_of_processes_are_whole_on_a_phone(page):
     assert len({head.bounding_box()["y"] for head in page.locator(".heads span").all()}) == 3
 
 
+@pytest.mark.full
 def test_a_history_fits_a_phone(page, expect):
     Path("stale.edn").write_text(READ.replace(":value 1", ":value nil") * 9 + WRITE + READ.replace("e 1", "e nil"))
     page.set_viewport_size(PHONE)

@@ -10,8 +10,9 @@ from comitia.checker.conformance import pytest_hooks
 from comitia.checker.interpreted import open_model
 from comitia.checker.interpreted.library import journal
 from comitia.checker.verify import verification
+from comitia.model.syntax.lalr import GRAMMAR, STARTS, tables_of
 
-from ...plugins.compiler_cache import RUN_FOLDER, SHARED_PARTS, link_outputs
+from ...plugins.compiler_cache import RUN_FOLDER, WHEEL_PARTS, link_outputs
 from ...support import run
 from .commands import COMMANDS, COUNTER
 from .decisions import DECISIONS
@@ -23,11 +24,13 @@ pytestmark = pytest.mark.slow
 
 @pytest.fixture
 def new_cache(tmp_path_factory, pytestconfig):
-    """Return a function that makes a cache with only the compiled runtime."""
+    """Return a function that makes a cache with only the compiled runtime and the parser's tables."""
+
+    tables_of(GRAMMAR, STARTS)
 
     def make():
         cache = tmp_path_factory.mktemp("cache")
-        link_outputs(pytestconfig.stash[RUN_FOLDER], cache, SHARED_PARTS)
+        link_outputs(pytestconfig.stash[RUN_FOLDER], cache, WHEEL_PARTS)
         return cache
 
     return make
@@ -68,6 +71,7 @@ def verdicts(report):
     return [" ".join([str(report.get("id", "")), *own])] * bool(own) + verdicts(list(report.values()))
 
 
+@pytest.mark.full
 @pytest.mark.usefixtures("compiler")
 def test_a_lack_of_memory_hands_a_short_search_over(tmp_path, new_cache):
     arguments = ["check", MODELS["relay"].write(tmp_path), "--memory", "2G", "--json", "-"]

@@ -10,6 +10,7 @@ from .walk import Walk
 pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("compiler")]
 
 
+@pytest.mark.full(but=["locks"])
 @pytest.mark.parametrize("name", MODELS)
 def test_all_paths_agree(name, tmp_path, pytestconfig):
     model = MODELS[name]

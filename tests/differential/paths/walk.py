@@ -16,7 +16,7 @@ from typing import Any
 
 from comitia.checker.compiled.toolchain.cache import PROGRAM
 
-from ...plugins.compiler_cache import SHARED_PARTS, link_outputs
+from ...plugins.compiler_cache import WHEEL_PARTS, link_outputs
 from ..runner.outcome import INTERNAL, TIMEOUT, Outcome
 from . import machines
 from .machines import Ended, Machine, run_on
@@ -105,11 +105,11 @@ class Walk:
             cache = Path(name)
 
             def check(path: str, machine: Machine, prepare: Callable[[Path], None] | None = None) -> None:
-                link_outputs(self.runtime, cache, SHARED_PARTS)
+                link_outputs(self.runtime, cache, WHEEL_PARTS)
                 if prepare is not None:
                     prepare(cache)
                 self.results[path] = self._run(machine, cache)
-                link_outputs(cache, self.runtime, SHARED_PARTS)
+                link_outputs(cache, self.runtime, WHEEL_PARTS)
 
             yield check
 
@@ -168,7 +168,7 @@ def _edited(folder: Path) -> Iterator[None]:
 
 def _own_entries(cache: Path) -> list[Path]:
     """Return the files that checks have written. The others are links that every test shares."""
-    return [path for path in cache.iterdir() if path.is_file() and not path.name.endswith(SHARED_PARTS)]
+    return [path for path in cache.iterdir() if path.is_file() and not path.name.endswith(WHEEL_PARTS)]
 
 
 def _keep_only_programs(cache: Path) -> None:
