@@ -13,9 +13,10 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from ...model.problem import Problem
+from ...model.problem import NamedExpr, Problem
 from ...model.semantics import ir
 from ...model.semantics.substitute import unfold
+from ...model.structs import replace
 from ..operators import native_of
 from .conjuncts import variables_of
 from .problem import AnalysedProblem
@@ -43,9 +44,7 @@ def is_view_proved(program: AnalysedProblem) -> bool:
         return False
     kept = _whole_variables(problem, problem.view.expr)
     indices = {variable.index for variable in problem.module.variables if variable not in kept}
-    properties = *problem.initial_properties, *problem.action_properties, *problem.temporal_properties
-    named = (*problem.invariants, *properties, *problem.constraints, *problem.action_constraints)
-    formulas = [*(formula.expr for formula in named), *(problem.fairness if problem.temporal_properties else ())]
+    formulas = checked_formulas(problem)
     omitted = _Omitted(program, indices)
     try:
         omitted.require_unread(formulas)
@@ -55,8 +54,26 @@ def is_view_proved(program: AnalysedProblem) -> bool:
     return True
 
 
-def reads_statistics(program: AnalysedProblem, formula: ir.Node) -> bool:
-    """Test whether a formula depends on the counts of the search. A VIEW is then part of its meaning."""
+def checked_formulas(problem: Problem) -> list[ir.Expr]:
+    """Return the formulas besides Init and Next that decide the verdict of a search."""
+    properties = *problem.initial_properties, *problem.action_properties, *problem.temporal_properties
+    named = (*problem.invariants, *properties, *problem.constraints, *problem.action_constraints)
+    return [*(formula.expr for formula in named), *(problem.fairness if problem.temporal_properties else ())]
+
+
+def on_statistics(program: AnalysedProblem) -> list[NamedExpr]:
+    """Return the temporal properties that depend on the counts of the search. A VIEW is part of their meaning."""
+    return [formula for formula in program.problem.temporal_properties if _reads_statistics(program, formula.expr)]
+
+
+def without_statistics(program: AnalysedProblem) -> Problem:
+    """Return the model without those properties, and without its postconditions, which may read the counts too."""
+    omitted = {formula.expr for formula in on_statistics(program)}
+    others = [formula for formula in program.problem.temporal_properties if formula.expr not in omitted]
+    return replace(program.problem, temporal_properties=others, postconditions=[])
+
+
+def _reads_statistics(program: AnalysedProblem, formula: ir.Node) -> bool:
     uses = deciding_uses(program, [formula])
     return any(use.name == "TLCGet" and literal_key(use.node) in STATISTICS for use in uses)
 

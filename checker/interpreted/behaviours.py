@@ -154,11 +154,17 @@ class Behaviours:
         is_stuck[self.graph.sources[is_taken]] = False
         return [self.reached[int(number)] for number in spread(np.flatnonzero(is_stuck), most)]
 
-    def merges_nothing(self, initial: int) -> bool:
-        """Test whether the graph has so many initial states, and each step's successor equals its stored target."""
+    def merges(self, initial: int, most: int) -> list[tuple[State, State]] | None:
+        """Pair each successor that differs from the stored state which stands for it with that state.
+
+        Return None if there are more than `most`, or if the graph lacks some of the `initial` states that Init gave.
+        """
+        targets = self.graph.targets
         columns = map(self._column, range(len(self.program.problem.module.variables)))
-        is_exact = all(np.array_equal(column[self.ends], column[self.graph.targets]) for column in columns)
-        return is_exact and len(self.graph.initial) == initial
+        edges = np.flatnonzero(np.logical_or.reduce([column[self.ends] != column[targets] for column in columns]))
+        if len(edges) > most or len(self.graph.initial) != initial:
+            return None
+        return [(self._after(edge), self.reached[int(targets[edge])]) for edge in edges.tolist()]
 
     def placed(self, search: SearchRecord, number: int) -> int:
         """Return the index in `search.states` of this graph's state `number`. Only subclasses change the number."""

@@ -43,8 +43,8 @@ class GraphQueries(Struct):
 
     It may return none if the action is known to be a disjunct of Next.
     """
-    merges_nothing: Callable[[int], bool]
-    """Tests whether the graph has so many initial states, and each step's successor is the state that stands for it."""
+    merges: Callable[[int, int], list[tuple[State, State]] | None]
+    """Answers as `Behaviours.merges` does."""
 
     @staticmethod
     def of(behaviours: Callable[[], Behaviours]) -> GraphQueries:
@@ -55,7 +55,7 @@ class GraphQueries(Struct):
             ever_holds=lambda atom: built().ever_holds(atom),
             has_behaviour=lambda branch: built().has_behaviour(branch),
             stuck_states=lambda step, most: built().stuck_states(step, most),
-            merges_nothing=lambda initial: built().merges_nothing(initial),
+            merges=lambda initial, most: built().merges(initial, most),
         )
 
 

@@ -55,6 +55,7 @@ simulating: the steps before and after a simulation.
 child_graph, sampled_steps: give `temporal.py` the graph of a compiled search, or of an interpreted simulation.
 subscripts: the action properties that only stuttering steps have satisfied.
 renamings, reductions: SYMMETRY in temporal checks; the second search, for a violation that a VIEW or SYMMETRY hides.
+merges: settles a VIEW from the graph of a trace specification, without a second search.
 doubts: the doubts that the text of a model shows, and a search without a step.
 input_doubts: the doubts about a log that the model has read.
 fairness, growth, processes: warnings about impossible fairness, unbounded variables and PlusCal's identifiers.

@@ -61,7 +61,7 @@ class ChildGraph:
             self._ever_holds,
             self._has_behaviour,
             self._stuck_states,
-            merges_nothing=lambda initial: self._stored_graph().merges_nothing(initial),
+            merges=lambda initial, most: self._stored_graph().merges(initial, most),
         )
 
     def _ask_child(self, branch: Branch) -> RenamedLasso | Candidate | None:

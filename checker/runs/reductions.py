@@ -6,7 +6,8 @@ doubt remains. An acceptance excuses this doubt, but never the search. A symmetr
 is searched for them, but leaves no doubt.
 
 The VIEW is part of the meaning of a temporal property that reads the search's counts. So the second search omits that
-property, but checks all others. It also decides each _POSSIBLE predicate that the first search has never seen TRUE.
+property, but checks all others, unless `merges.py` has settled them. It also decides each _POSSIBLE predicate that the
+first search has never seen TRUE.
 
 Neither proof covers evaluation errors, in another order of a set or in an omitted variable. A small sample of the
 unreduced model looks for those (`interpreted/unreduced.py`).
@@ -18,13 +19,13 @@ from collections.abc import Callable
 from functools import reduce
 from typing import TYPE_CHECKING
 
-from ...model.problem import NamedExpr, Problem
+from ...model.problem import Problem
 from ...model.structs import replace
 from ...model.values.limits import ValueTooLarge
 from ...model.warning_kinds import Notice, WarningKind
 from ..analysis.reachable import searched
 from ..analysis.repeatable import deciding_uses, literal_key, unrepeatable_uses
-from ..analysis.views import is_view_proved, omits_variables, reads_statistics
+from ..analysis.views import is_view_proved, omits_variables, on_statistics, without_statistics
 from ..compiled.optimise.effects import Dependence, dependence_of_search
 from ..control.interface import PROVED, TRUST, Interrupted, Limits, Options
 from ..interpreted.action_warnings import IDLE
@@ -112,16 +113,11 @@ def _unproved_reductions(run: Run) -> dict[str, str]:
     return reductions
 
 
-def _on_statistics(run: Run) -> list[NamedExpr]:
-    """Return the temporal properties that read the counts of the search."""
-    return [formula for formula in run.problem.temporal_properties if reads_statistics(run.program, formula.expr)]
-
-
 def _serves_only_statistics(run: Run) -> bool:
     """Test whether a property reads the counts of the search, and the VIEW can have hidden nothing from the others."""
-    if not _on_statistics(run):
+    if not on_statistics(run.program):
         return False
-    return run.has_merged_nothing or not (run.problem.check_deadlock or has_formula(_unreduced(run, keeps_view=False)))
+    return run.has_harmless_merges or not (run.problem.check_deadlock or has_formula(without_statistics(run.program)))
 
 
 def _with_possible_of(second: CheckResult | None, result: CheckResult) -> CheckResult:
@@ -151,7 +147,7 @@ def _is_repeatable(program: Program) -> bool:
 
 def _has_unrepeatable_property(run: Run, reductions: dict[str, str]) -> bool:
     """Test whether a temporal property could mean something else in another search. A state's level is its own."""
-    omitted = set() if "SYMMETRY" in reductions else {formula.expr for formula in _on_statistics(run)}
+    omitted = set() if "SYMMETRY" in reductions else {formula.expr for formula in on_statistics(run.program)}
     obligations = (obligation for obligation in run.obligations() if obligation.expr not in omitted)
     uses = deciding_uses(run.program, (atom.expr for atom in atoms(obligations)))
     return any(literal_key(use.node) != "level" for use in uses)
@@ -163,20 +159,13 @@ def _has_impure_view(run: Run, reductions: dict[str, str]) -> bool:
     return "VIEW" in reductions and view is not None and bool(run.program.analysis.facts(view.expr).impure)
 
 
-def _unreduced(run: Run, *, keeps_view: bool) -> Problem:
+def _second_search(run: Run, passed: CheckResult, *, keeps_view: bool) -> tuple[Problem, Limits, Options]:
     problem = run.problem
-    omitted = {formula.expr for formula in _on_statistics(run)}
-    # A postcondition describes the first search, whose counts it may read.
-    return replace(
-        problem,
+    unreduced = replace(
+        without_statistics(run.program),
         view=problem.view if keeps_view else None,
-        temporal_properties=[formula for formula in problem.temporal_properties if formula.expr not in omitted],
-        postconditions=[],
         entry=f"{problem.entry} unreduced",  # keeps the check's own translation in the cache
     )
-
-
-def _second_search(run: Run, passed: CheckResult, *, keeps_view: bool) -> tuple[Problem, Limits, Options]:
     limits = Limits(MOST_STATES, DEPTH_FACTOR * passed.stats.depth + EXTRA_DEPTH, MOST_SECONDS)
     # With the same counters, most of the C++ is that of the first search, and is not compiled again.
     options = Options(
@@ -186,12 +175,12 @@ def _second_search(run: Run, passed: CheckResult, *, keeps_view: bool) -> tuple[
         symmetry=PROVED,
         is_second_search=True,
     )
-    return _unreduced(run, keeps_view=keeps_view), limits, options
+    return unreduced, limits, options
 
 
 def _confirmed(run: Run, passed: CheckResult, second: CheckResult) -> CheckResult:
     """Return a pass that the second search has confirmed. That one knows better what never happens."""
-    omitted = {formula.name for formula in _on_statistics(run)}
+    omitted = {formula.name for formula in on_statistics(run.program)}
 
     def is_refuted(warning: Notice) -> bool:
         return warning.kind in NEVER and warning.subject not in omitted and warning not in second.warnings

@@ -300,8 +300,8 @@ class Run(OpenModel):
         """A violation that was found beside the search, if any. `_conclude` merges it into the result."""
         self.findings = Findings(keeps_going=options.keep_going)
         """The violations that the attempts have found. `_conclude` adds those that the result lacks."""
-        self.has_merged_nothing = False
-        """True if the graph of a passing search has shown that its VIEW has identified only equal states."""
+        self.has_harmless_merges = False
+        """True if the graph of a passing search has shown that its VIEW has hidden nothing; see `merges.py`."""
         self._obligations: list[Obligation] | None = None
         self._ignores_symmetry = False
         self._assumptions_hold = False

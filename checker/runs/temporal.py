@@ -17,7 +17,7 @@ from ...model.config_warnings import repeats_fairness
 from ...model.diagnostics import EvaluationError, SpecError
 from ...model.warning_kinds import Doubt, Notice, WarningKind
 from ..analysis.repeatable import unrepeatable_uses
-from ..analysis.views import reads_statistics
+from ..analysis.views import on_statistics, without_statistics
 from ..control.interface import SearchFailed
 from ..interpreted.program import Program, State
 from ..interpreted.runtime import EVALUATION_FAILURES
@@ -29,6 +29,7 @@ from ..liveness.plan import Obligation, atoms, initial_reason, rests_on_false_pr
 from ..liveness.waiting import cut_while_waiting, waiting
 from ..results.check_result import Violation
 from .doubts import initial_states_until
+from .merges import merges_are_harmless
 from .run import Run
 
 FIRST_BATCH = 100
@@ -119,17 +120,11 @@ class TemporalCheck:
 
         if is_passed:
             self._warn_of_random_draws(names)
-        if is_passed and run.options.seeks_doubts and run.problem.view is not None:
-            self._note_merges(graph)
+        # A property that reads the counts has needed the whole graph anyway.
+        if is_passed and run.options.seeks_doubts and run.problem.view is not None and on_statistics(run.program):
+            others = without_statistics(run.program)
+            run.has_harmless_merges = merges_are_harmless(run.program, others, graph, self._search.stats)
         return violations
-
-    def _note_merges(self, graph: GraphQueries) -> None:
-        """Find out whether the VIEW has merged different states, if a property has needed the whole graph anyway."""
-        run = self._run
-        if any(reads_statistics(run.program, obligation.expr) for obligation in run.obligations()):
-            stats = self._search.stats
-            initial = stats.generated - sum(generated for generated, _ in stats.actions.values())
-            run.has_merged_nothing = graph.merges_nothing(initial)
 
     def _warn_of_random_draws(self, names: str) -> None:
         run = self._run

@@ -179,12 +179,14 @@ def test_the_second_search_ends_at_its_time_limit(check, monkeypatch, engine, is
 FOLLOW = r"""---- MODULE M ----
 EXTENDS Naturals, Sequences, TLC
 Log == <<1, 2, 3, LAST>>
+Ways == WAYS
 VARIABLES count, line, how
 Init == count = 0 /\ line = 1 /\ how \in STARTS
-Matches(value) == line <= Len(Log) /\ Log[line] = value /\ line' = line + 1 /\ how # "lost"
-Next == \E way \in WAYS : count' = count + 1 /\ Matches(count') /\ how' = way
+Matches(value) == line <= Len(Log) /\ Log[line] = value /\ line' = line + 1 /\ how # "torn"
+Next == \E way \in Ways : count' = count + 1 /\ Matches(count') /\ how' = way
 View == <<count, line>>
 Sent == how # "resent"
+Begun == how # "none" \/ line = 1
 Counted == line = count + 1
 Matched == [](line <= Len(Log) => [](TLCGet("queue") = 1 \/ line > Len(Log)))
 ====
@@ -211,13 +213,17 @@ def test_a_property_that_reads_the_queue_does_not_excuse_the_view_for_an_invaria
 @pytest.mark.parametrize(
     ("config", "model", "is_searched_again"),
     [
-        ("", {}, False),
-        ("INVARIANT Counted", {}, True),
-        ("INVARIANT Counted", {"ways": '{"sent"}'}, False),
-        ("INVARIANT Counted", {"ways": '{"sent"}', "engine": "compiled"}, False),
+        ("", {"ways": '{"sent", "torn"}'}, False),
+        ("INVARIANT Counted", {}, False),
+        ("INVARIANT Counted", {"engine": "compiled"}, False),
+        ("INVARIANT Begun", {"ways": '{"sent"}'}, False),
+        ("INVARIANT Begun", {}, True),
+        ("INVARIANT Counted", {"ways": '{"sent", "torn"}'}, True),
+        ("INVARIANT Counted", {"ways": '{"sent", "torn"}', "engine": "compiled"}, True),
         ("INVARIANT Counted", {"ways": '{"sent"}', "starts": '{"none", "resent"}'}, True),
     ],
 )
 def test_a_view_that_can_have_hidden_nothing_needs_no_search(tmp_path, monkeypatch, config, model, is_searched_again):
     monkeypatch.setattr(reductions, "MOST_STATES", 2)
-    assert follow(tmp_path, config, **model).doubts == (("reduction View",) if is_searched_again else ())
+    result = follow(tmp_path, config, **model)
+    assert (result.doubts, bool(result)) == ((("reduction View",), False) if is_searched_again else ((), True))
