@@ -19,10 +19,12 @@ from __future__ import annotations
 
 from collections.abc import Collection, Sequence
 from dataclasses import dataclass
-from typing import Any, Protocol, TypeAlias
+from typing import Any, Generic, Protocol, TypeAlias, TypeVar
 
 from .quorum import majority
 from .trace import Event
+
+Received = TypeVar("Received", covariant=True)
 
 
 @dataclass(frozen=True, slots=True)
@@ -37,13 +39,13 @@ class Tick:
 
 
 @dataclass(frozen=True, slots=True)
-class Receipt:
+class Receipt(Generic[Received]):
     """A message has arrived. The core raises no exception, even if the message is malformed.
 
     `message_id` is only for traces. Duplicates of a message have the same one.
     """
 
-    message: object
+    message: Received
     message_id: str | None = None
 
 

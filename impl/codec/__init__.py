@@ -17,15 +17,22 @@ from __future__ import annotations
 from collections.abc import Callable
 from dataclasses import dataclass, fields
 from importlib import import_module
-from typing import Any, get_args, get_origin
+from typing import TYPE_CHECKING, Any, Generic, Literal, TypeVar, get_args, get_origin, overload
 
 import msgspec  # pyright: ignore[reportMissingImports]
 
 from ..protocols import BYZANTINE, PROTOCOLS, REGISTERED, ReplicationProtocol, find_protocol
 from .frames import FrameCodec
 
+if TYPE_CHECKING:
+    from .. import pbft as pbft_core
+    from .. import raft as raft_core
+
 __all__ = ["Codec", "DecodeError", "codec_for"]
 
+_Message = TypeVar("_Message")
+_Persist = TypeVar("_Persist")
+_State = TypeVar("_State")
 _decode_fields = msgspec.msgpack.Decoder(dict[str, msgspec.Raw]).decode
 
 
@@ -59,7 +66,7 @@ class Format:
         return value
 
 
-class Codec:
+class Codec(Generic[_Message, _Persist, _State]):
     """The encoding of one protocol, as `codec_for` returns it.
 
     Each `decode_…` takes what its `encode_…` returned, and raises DecodeError if it cannot read the bytes. Each
@@ -71,32 +78,38 @@ class Codec:
         self._persist = persist
         self._state = state
 
-    def encode_message(self, message: Any) -> bytes:
+    def encode_message(self, message: _Message) -> bytes:
         """Encode a message. With a Byzantine protocol, pass the `message` of a `Send`."""
         return self._message.encode(message)
 
-    def decode_message(self, data: bytes) -> Any:
+    def decode_message(self, data: bytes) -> _Message:
         """Decode a message. The core checks its content, and refuses one that no correct member sends."""
         return self._message.decode(data)
 
-    def encode_persist(self, persist: Any) -> bytes:
+    def encode_persist(self, persist: _Persist) -> bytes:
         """Encode `Effects.persist`, which is one change of the durable state."""
         return self._persist.encode(persist)
 
-    def decode_persist(self, data: bytes) -> Any:
+    def decode_persist(self, data: bytes) -> _Persist:
         """Decode one change, for the durable state's method `after`."""
         return self._persist.decode(data)
 
-    def encode_state(self, state: Any) -> bytes:
+    def encode_state(self, state: _State) -> bytes:
         """Encode a whole durable state, which can replace all the changes that led to it."""
         return self._state.encode(state)
 
-    def decode_state(self, data: bytes) -> Any:
+    def decode_state(self, data: bytes) -> _State:
         """Decode a durable state, for the core's constructor."""
         return self._state.decode(data)
 
 
-def codec_for(protocol: str | ReplicationProtocol) -> Codec:
+@overload
+def codec_for(protocol: Literal["raft"]) -> Codec[raft_core.Message, raft_core.Persist, raft_core.DurableState]: ...
+@overload
+def codec_for(protocol: Literal["pbft"]) -> Codec[pbft_core.Message, pbft_core.Persist, pbft_core.DurableState]: ...
+@overload
+def codec_for(protocol: str | ReplicationProtocol) -> Codec[Any, Any, Any]: ...
+def codec_for(protocol: str | ReplicationProtocol) -> Codec[Any, Any, Any]:
     """Return the codec of a bundled protocol, given by name, or of your own. Raises ValueError for an unknown name."""
     if isinstance(protocol, ReplicationProtocol):
         return _replication_codec(protocol)
@@ -112,7 +125,7 @@ def _message_format(name: str, types: tuple[type, ...]) -> Format:
     return Format(f"message of {name}", types, lambda message: b"".join(frames.encode(message)), frames.decode)
 
 
-def _replication_codec(protocol: ReplicationProtocol) -> Codec:
+def _replication_codec(protocol: ReplicationProtocol) -> Codec[Any, Any, Any]:
     def stored_format(noun: str, kind: type) -> Format:
         decoder = msgspec.msgpack.Decoder(kind)
         names = {field.name for field in fields(kind)}
@@ -131,7 +144,7 @@ def _replication_codec(protocol: ReplicationProtocol) -> Codec:
     return Codec(_message_format(protocol.name, protocol.message_types), persist, state)
 
 
-def _raft_codec() -> Codec:
+def _raft_codec() -> Codec[Any, Any, Any]:
     from ..raft import MESSAGE_TYPES, DurableState, Persist
     from .raft import decode_persist, decode_state, encode_persist, encode_state
 
@@ -142,7 +155,7 @@ def _raft_codec() -> Codec:
     )
 
 
-def _byzantine_codec(name: str) -> Codec:
+def _byzantine_codec(name: str) -> Codec[Any, Any, Any]:
     package = import_module(f"..{name}", __name__)
     codec = import_module(f".{name}", __name__).CODEC
 

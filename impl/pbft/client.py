@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from .authentication import Authentication
 from .config import Config
 from .effects import Refusal, Send
-from .messages import Reply, Request, Signature, Signed, fault_of
+from .messages import Message, Reply, Request, Signature, Signed, fault_of
 
 
 @dataclass(frozen=True, slots=True)
@@ -92,7 +92,7 @@ class ClientCore:
         """Send the pending request, if any, to a replica that has just become reachable."""
         return ClientEffects(() if self._request is None else (Send(self._request, (replica,)),))
 
-    def step(self, message: object) -> ClientEffects:
+    def step(self, message: Message) -> ClientEffects:
         """Handle a received message. An invalid message never raises an exception; it sets `ClientEffects.refused`."""
         fault = fault_of(message, self.config)
         if fault == "oversized":

@@ -93,6 +93,7 @@ from .messages import (
     is_well_formed,
     joined_at_in,
     may_leave_early,
+    was_acknowledged,
 )
 from .parts import SnapshotParts
 from .roles import TRANSITIONS, Cause, Role
@@ -120,7 +121,7 @@ class RaftCore:
     Readable at any time: `node_id`, `peers` (whom this server talks to), `membership`, `current_term`, `voted_for`,
     `role`, `leader` (the leader of the current term, as far as known), `commit_index`, `last_applied`, `has_more`,
     `transferring_to`, `log`, `refusals` (how often each reason was given), `next_index` and `match_index` (a leader's,
-    by peer), `is_joining`, `incarnation`, `delayed_membership`, `snapshot()`.
+    by peer), `is_joining`, `has_lost_entries`, `incarnation`, `delayed_membership`, `snapshot()`.
     """
 
     # Figure 2 ========================================================================================================
@@ -500,6 +501,7 @@ class RaftCore:
                 self.commit_index,
                 flow.joined_at,
                 self._request_incarnations(peer),
+                flow.is_stalled and prev <= self.match_index[peer],
             )
         )
 
@@ -727,7 +729,7 @@ class RaftCore:
         """Advance logical time by one tick; see `Tick`."""
         return self.give(Tick(slow_peers))
 
-    def step(self, message: object) -> Effects:
+    def step(self, message: Message) -> Effects:
         """Handle a received message. A malformed one raises no exception; see `Effects.refused`."""
         return self.give(Receipt(message))
 
@@ -870,7 +872,25 @@ class RaftCore:
             return Refusal.OVERSIZED
         if self._is_for_later_incarnation(message):
             return Refusal.REPLACED
+        if self.has_lost_entries or self._shows_lost_entries(message):
+            return Refusal.LOST_ENTRIES
         return self._find_contradiction(message)
+
+    @property
+    def has_lost_entries(self) -> bool:
+        """True once a leader has shown that the disk lacks acknowledged entries. The server then takes no part.
+
+        Its vote could elect a leader without a committed entry. Catching up would only hide that the disk loses writes.
+        """
+        return self.refusals[Refusal.LOST_ENTRIES] > 0
+
+    def _shows_lost_entries(self, message: Message) -> bool:
+        """Return True if the log lacks an entry that this server has acknowledged to its current leader."""
+        if not isinstance(message, AppendRequest) or not was_acknowledged(message) or self._is_stale(message):
+            return False
+        # An earlier server of this name may have acknowledged it.
+        _, addressee = incarnations_in(message) or (0, 0)
+        return addressee == self.incarnation and not self._matches_previous(message)
 
     def _find_contradiction(self, message: Message) -> Refusal | None:
         """Return a refusal if a well-formed message contradicts one of Raft's guarantees (figure 3), or else None."""
@@ -943,7 +963,8 @@ class RaftCore:
         Until its removal is committed, a server may be the only one that can win. It does not count its own vote then.
         """
         in_force = self.log.memberships_after(self.commit_index)
-        return not self.is_joining and any(membership.may_vote(self.node_id) for membership in in_force)
+        is_voter = any(membership.may_vote(self.node_id) for membership in in_force)
+        return is_voter and not self.is_joining and not self.has_lost_entries
 
     def _electorate(self) -> list[str]:
         """Return the other servers whose votes count. `peers` lacks those that this batch has added."""

@@ -43,6 +43,7 @@ class Refusal(Enum):
     NOT_A_VOTER = "only another voter can take over"
     OVERSIZED = "the snapshot is larger than this server takes"
     REPLACED = "a later server has taken this one's name; empty its disk and let it join again"
+    LOST_ENTRIES = "this server has lost entries that it had acknowledged; empty its disk and let it join again"
     UNSUPPORTED = "this core has only the messages and entries of the paper's figure 2"
 
 

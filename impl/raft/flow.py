@@ -27,6 +27,8 @@ MAX_SILENT_BEATS = 2
 """A follower that leaves this many heartbeats in a row unanswered is not known to be running."""
 MAX_REORDERED = 3
 """While much is in flight, this many rejections in a row are put down to requests that overtook earlier ones."""
+STALLED_REJECTIONS = 8
+"""After this many rejections without progress, the follower may have lost entries that it has acknowledged."""
 
 
 class Flow:
@@ -95,6 +97,11 @@ class Flow:
     def is_answering(self) -> bool:
         """True if the follower has answered one of the last heartbeats."""
         return self.silent_beats < MAX_SILENT_BEATS
+
+    @property
+    def is_stalled(self) -> bool:
+        """True if the follower keeps rejecting requests."""
+        return self._rejections >= STALLED_REJECTIONS
 
     def beat(self) -> None:
         """Record a heartbeat."""

@@ -83,6 +83,9 @@ class AppendRequest:
 
     `joined_at` is the index of the entry with which this leader added or admitted the receiver, or 0. The response
     repeats it, so that the leader can tell this member from an earlier one with the same name.
+
+    `was_acknowledged` tells a receiver that keeps rejecting that it has acknowledged the entry at `prev_log_index` in
+    this term. Only the receiver can conclude that it has lost it: to the leader, any rejection may be a late one.
     """
 
     source: str
@@ -94,6 +97,7 @@ class AppendRequest:
     commit_index: int
     joined_at: int = 0
     incarnations: Incarnations = field(default=None, compare=False, repr=False)
+    was_acknowledged: bool = field(default=False, compare=False, repr=False)
 
     @property
     def last_new_index(self) -> int:
@@ -286,6 +290,11 @@ def incarnations_in(message: Message) -> Incarnations:
 def joined_at_in(request: JoinRequest) -> int | None:
     """Return `joined_at`, which a pickled request may lack."""
     return getattr(request, "joined_at", None)
+
+
+def was_acknowledged(request: AppendRequest) -> bool:
+    """Return `was_acknowledged`, which a pickled request may lack."""
+    return getattr(request, "was_acknowledged", False) is True
 
 
 def is_command(value: object) -> bool:

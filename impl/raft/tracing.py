@@ -26,7 +26,7 @@ from typing import Any
 from ..trace import Event, Header, Value
 from .config import Config
 from .core import Argument, RaftCore
-from .effects import Effects
+from .effects import Effects, Position
 from .inputs import Input, Proposal, Receipt, Tick
 from .membership import Membership
 from .messages import (
@@ -342,6 +342,8 @@ class Tracer:
             observations[f"baseMembers[{node}]"] = self._members(base)
         if action == "HandleJoinResponse" and core.admitted_at is not None:
             observations[f"admitted[{node}].index"] = core.admitted_at.index
+        if action == "Restart":
+            observations |= self._observe_loaded()
         if action == "BecomeLeader":
             observations[f"stable[{node}].term"] = core.current_term
         if core.role is Role.LEADER:
@@ -353,6 +355,20 @@ class Tracer:
             if core.log.first_index <= index <= core.log.last_index:
                 (entry,) = core.log.slice(index, index)
                 observations[f"log[{node}][{index}]"] = self._entry(entry)
+        return observations
+
+    def _observe_loaded(self) -> dict[str, Value]:
+        """Return the parts of the durable state that other events observe only when they change."""
+        core = self._core
+        node = self._node
+        base = core.log.snapshot_index
+        observations: dict[str, Value] = {f"baseMembers[{node}]": self._members(core.log.membership_at(base))}
+        if base:
+            observations[f"log[{node}][{base}].term"] = core.log.term_at(base)
+        # A server without a nonce infers its admission, for which the specification has no step.
+        if core.admitted_at is None or core.nonce is not None:
+            entry = core.admitted_at or Position(0, 0)
+            observations[f"admitted[{node}]"] = {"waits": core.is_empty, "term": entry.term, "index": entry.index}
         return observations
 
 

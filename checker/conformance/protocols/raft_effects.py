@@ -39,7 +39,7 @@ SENTENCES = {
     "CommitQuorumRule": "A leader commits every entry of its own term that a commit quorum has stored.",
     "KeepSuffix": "A follower keeps the entries after a snapshot exactly if it has the snapshot's last entry.",
     "SnapshotMembers": "A snapshot has the membership at its index.",
-    "PersistState": "A server saves its term, its vote and its log before it answers, and restarts with them.",
+    "PersistState": "A server saves its term, vote, log, snapshot and admission, and restarts with them.",
 }
 _BY_EFFECT = {
     ("HandleVoteResponse", "votesGranted"): "CountVotesOfTerm",
@@ -50,9 +50,6 @@ _BY_EFFECT = {
     ("HandleSnapshotRequest", "baseMembers"): "SnapshotMembers",
     ("Compact", "baseMembers"): "SnapshotMembers",
     ("Save", "stable"): "PersistState",
-    ("Restart", "currentTerm"): "PersistState",
-    ("Restart", "votedFor"): "PersistState",
-    ("Restart", "log"): "PersistState",
 }
 _TOO_CAUTIOUS = {"CommitVerifiedOnly": "FollowLeadersCommit", "CommitOwnTermByQuorum": "CommitQuorumRule"}
 """A server that commits too little obeys each of these safety rules. The value is the rule that it breaks instead."""
@@ -90,6 +87,8 @@ def broken_rule(
     the specification does not produce, by variable.
     """
     variables = {"log" if name == "lastIndex" else name for name in wrong}
+    if action == "Restart" and variables - {"role", "votesGranted", "preVotes", "commitIndex"}:
+        return "PersistState"
     term = message.get("mterm", before["currentTerm"])
     # Counting a vote of an earlier term has its own rule, in `_BY_EFFECT`.
     if term < before["currentTerm"] and "votesGranted" not in variables:

@@ -63,7 +63,7 @@ class PaperRaftNode(CoreNode[PaperRaft]):
         if timer != running_timer:
             ctx.postpone()
 
-    def on_message(self, ctx: Context, sender: str, message: object) -> None:
+    def on_message(self, ctx: Context, sender: str, message: Any) -> None:
         self._give(ctx, Receipt(message), methodcaller("receive", message))
 
     def tick(self, ctx: Context) -> None:

@@ -57,6 +57,10 @@ decode_message = _CODEC.decode
 # Python 3.11 is slow to look up enumeration members, and every command needs this one.
 _LEADER = Role.LEADER
 _FROM_LEADER = AppendRequest, SnapshotRequest
+_EXCLUSIONS = {
+    Refusal.REPLACED: "this member has been replaced, and takes no part",
+    Refusal.LOST_ENTRIES: "this member has lost acknowledged entries, and takes no part",
+}
 _NO_EFFECTS = Effects()
 _Reading: TypeAlias = tuple[Answer, bytes]
 
@@ -125,7 +129,7 @@ class RaftMember(SessionMember):
         self._changes = Changes(self.core, self._addresses_in_use)
         self._is_replayed = False
         self._is_handing_over = False
-        self._is_replaced = False
+        self._logged_exclusions: set[Refusal] = set()
         self._inputs: deque[tuple[Input, Answer | None]] = deque()
         # The queued commands, which the core gets as one input, and the callback for each.
         self._commands: list[bytes] = []
@@ -209,7 +213,7 @@ class RaftMember(SessionMember):
     def handle(self, ticks: int) -> Round:
         if ticks:
             self._keep_time()
-            self._log_replacement()
+            self._log_exclusion()
             if self.may_skip_ticks:
                 # After a pause of this process, read the queued messages before any timeout can expire.
                 ticks = min(ticks, MAX_TICKS_AFTER_PAUSE)
@@ -248,12 +252,12 @@ class RaftMember(SessionMember):
             self._track_outcome(batches, effects.outcomes[-1])
         return self._make_round(effects)
 
-    def _log_replacement(self) -> None:
+    def _log_exclusion(self) -> None:
         """Tell the operator, once, why this member ignores its leader."""
-        if self.core.refusals[Refusal.REPLACED] and not self._is_replaced:
-            self._is_replaced = True
-            log = Log(member=self.core.node_id)
-            log.error("this member has been replaced, and takes no part", extra={"reason": Refusal.REPLACED.value})
+        for refusal, text in _EXCLUSIONS.items():
+            if self.core.refusals[refusal] and refusal not in self._logged_exclusions:
+                self._logged_exclusions.add(refusal)
+                Log(member=self.core.node_id).error(text, extra={"reason": refusal.value})
 
     def _propose_commands(self, inputs: list[Input]) -> list[list[Answer]]:
         """Add the queued commands to `inputs`, and return their callbacks by entry."""

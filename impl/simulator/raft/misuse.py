@@ -63,7 +63,7 @@ def _wrong_calls(core: RaftCore) -> Iterator[tuple[type[Exception], Callable[[],
     yield ValueError, lambda: replace(config, lease_ticks=config.election_ticks - 1)
 
 
-def _impossible_messages(core: RaftCore) -> Iterator[tuple[Refusal, object]]:
+def _impossible_messages(core: RaftCore) -> Iterator[tuple[Refusal, Any]]:
     """Yield messages that no correct peer sends, each preceded by the refusal that it must get."""
     if not core.peers or not core.current_term:
         return

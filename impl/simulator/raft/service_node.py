@@ -161,7 +161,7 @@ class ServiceNode(BatchingServer[RaftCore, Input, Effects, Message, DurableState
         """Check that the core refuses malformed copies of a message and, now and then, the inputs of `misuse`."""
         garbled = self._garbler.copies_of(original)
         for message in garbled:
-            if core.step(message).refused is None:
+            if core.step(message).refused is None:  # pyright: ignore[reportArgumentType]
                 self._listener.report_finding(Finding("refusals", f"{self.node_id} does not refuse {message!r:.300}"))
         if garbled and self._crashes.random() < 0.2:
             self._listener.report_finding(check_misuse(core))
