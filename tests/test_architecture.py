@@ -104,6 +104,7 @@ Besides, `CORE_RUNNERS` may import the cores and the simulator.
 """
 CORE_RUNNERS = (
     "checker/cluster",
+    *(f"checker/hosts/{name}" for name in ("cores", "drivers", "durable", "stories")),
     "checker/verify/added_messages",
     *(f"checker/verify/{name}" for name in ("alone", "cores", "simulations", "stages", "subclasses", "targets")),
 )
@@ -129,6 +130,7 @@ ENTRY_POINTS = (
     "impl/pbft/recording",
     "checker/hosts/api",
     "checker/hosts/child",
+    "checker/hosts/stores",
     "checker/processes/api",
     "checker/processes/pytest_network",
     "checker/commands/coverage",

@@ -41,6 +41,7 @@ SEQUELS = {
 """The pages that go on in the folder of another."""
 EXTRAS = {
     "docs/run/deploy.md": ["gunicorn"],
+    "docs/run/embed-raft.md": ["cloudpickle", "greenlet"],
     "docs/test-code/deterministic-simulation.md": ["cloudpickle", "greenlet"],
     "docs/test-code/your-pbft.md": ["cloudpickle", "greenlet"],
 }

@@ -14,5 +14,9 @@ A run depends only on its plan. So a failure can be repeated, and its faults can
 `faults` injects the plan's faults, `libraries` adapts a few web libraries, and `events` reads leaders and decisions
 from logged events. For the observer, `nodes` finds each program's node, `streams` captures its output, and `progress`
 judges whether the run gets anywhere. `calls` records the history of reads and commands, and `disk` tracks which writes
-are synced. The event loop and TCP are in `virtual/`, and the parts that `Processes` uses too in `../fault_tests/`.
+are synced, as `syncs` reports them. The event loop and TCP are in `virtual/`, and the parts that `Processes` uses too
+in `../fault_tests/`.
+
+For drivers of `RaftCore`, the observer is that of `drivers`, with `cores` for their disks, messages and trace. `stores`
+tests a core's store alone, with the writes of `stories`. Both compare states by `durable`.
 """

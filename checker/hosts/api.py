@@ -43,7 +43,15 @@ from .runs import UNSIMULATED, Run, Runner, States
 from .shrinking import shrink_faults
 
 OPEN_SPECS = {"raft": RAFT, RAFT: RAFT, "pbft": PBFT, PBFT: PBFT}
+CORE_SPEC = "raft/RaftExtended"
 LEADER_CHANGED = "LeaderChanged"
+SNAPSHOT_INSTALLED = "SnapshotInstalled"
+NO_SNAPSHOT = Notice(
+    WarningKind.LEFT_OUT,
+    "no server has installed a snapshot, so saving and loading snapshots is not tested",
+    "snapshots",
+    cure="Let the driver compact its log after about 10 entries in this test.",
+)
 REPEAT_EVERY = 20
 """One in this many seeds is run twice, to check that it is deterministic."""
 MAX_EXCEPTIONS = 8
@@ -55,9 +63,12 @@ hint: the program may depend on addresses (`id`, or the order of a set of object
 class Hosts:
     """Programs on simulated hosts, and the checks of their runs; see docs/reference/deterministic-simulation.md.
 
-    `state`, `propose`, `progress`, `succeeded` and `read` run inside a host, and so see its copy of each class.
-    Invariants run in the test. The states for invariants and `progress` may hold only numbers, strings, bytes, None,
-    lists, tuples, sets and dictionaries.
+    `state`, `propose`, `progress`, `succeeded`, `read` and `model` run inside a host, and so see its copy of each
+    class. Invariants run in the test. The states for invariants and `progress` may hold only numbers, strings, bytes,
+    None, lists, tuples, sets and dictionaries.
+
+    With `model`, the programs are drivers of `RaftCore`. `state` then returns a node's state machine, which must equal
+    `model(commands)` for the commands that its core has given it to apply.
 
     A command's script and PYTHONPATH are relative to the test's working directory. The package of `node` counts as
     `own`. So does the package after `-m`, unless it is uvicorn.
@@ -85,6 +96,7 @@ class Hosts:
     clients: Collection[str] = ()
     twins: Collection[str] = ()
     read: Callable[[Any], object] | None = None
+    model: Callable[[list[bytes]], Any] | None = None
     accept: Collection[str] = ()
     strict: bool = False
 
@@ -96,7 +108,7 @@ class Hosts:
     def _requirements(self) -> Iterator[tuple[object, str]]:
         """Yield each requirement as a truth value, with the message for when it is false."""
         yield from self._type_requirements()
-        yield from self._checking_requirements()
+        yield from self._checking_requirements() if self.model is None else self._driver_requirements()
         yield from self._role_requirements()
 
     def _type_requirements(self) -> Iterator[tuple[object, str]]:
@@ -143,6 +155,15 @@ class Hosts:
             yield callable(self.read), "`read` must be a function"
             yield self.succeeded, "`read` needs `succeeded`, which says which commands a read must see"
 
+    def _driver_requirements(self) -> Iterator[tuple[object, str]]:
+        yield callable(self.model), "`model` must be a function"
+        yield self.node and self.state, "`model` needs `node`, and `state` for its state machine"
+        yield self.propose and callable(self.succeeded), "`model` needs `propose` and `succeeded`"
+        yield self.read is None or callable(self.read), "`read` must be a function"
+        yield self._open_spec == RAFT, "`model` is for drivers of Raft, so it takes no other `spec`"
+        for name in ("events", "invariants", "progress", "mapping", "waivers"):
+            yield not getattr(self, name), f"`model` does not go with `{name}`"
+
     def _role_requirements(self) -> Iterator[tuple[object, str]]:
         """Require a valid choice of clients, and of twins: faulty replicas that run as two copies under one name."""
         for name in (*self.clients, *self.twins):
@@ -169,8 +190,8 @@ class Hosts:
 
     @property
     def _is_raft(self) -> bool:
-        """Return True if the trace is derived from Raft states. It is False for a Raft that logs its own events."""
-        return self._open_spec == RAFT and self.events is None
+        """Return True if the trace is derived from Raft states. It is False for logged events, and for a core."""
+        return self._open_spec == RAFT and self.events is None and self.model is None
 
     @property
     def _keeps_states(self) -> bool:
@@ -220,7 +241,9 @@ class Hosts:
         judge = None
         mapping = None if self.mapping is None else Path(self.mapping)
         if self.spec is not None:
-            judge = Judge(os.fspath(self.spec), mapping, hint_seconds=0, waivers=dict(self.waivers))
+            judge = Judge(
+                CORE_SPEC if self.model else os.fspath(self.spec), mapping, hint_seconds=0, waivers=dict(self.waivers)
+            )
         with tempfile.TemporaryDirectory(prefix="comitia-") as folder:
             yield Runner(Path(folder).resolve(), self._correct, judge, self.invariants)
 
@@ -244,7 +267,8 @@ class Hosts:
             twins=tuple(name for name in programs if name in self.twins),
             node=node,
             node_module=node_module,
-            functions=pickle_functions(self.state, self.propose, progress, self.succeeded, self.read),
+            functions=pickle_functions(self.state, self.propose, progress, self.succeeded, self.read, self.model),
+            has_model=self.model is not None,
             has_reads=self.read is not None,
             tracks_syncs=POWER_LOSS in self.faults,
             open_spec=self._open_spec,
@@ -297,6 +321,8 @@ class Hosts:
                 )
                 by_label.setdefault(doubt.label, doubt)
         warnings = list(by_label.values())
+        if self.model and len(runs) > 1 and SNAPSHOT_INSTALLED in _exercised(runs).never:
+            warnings.append(NO_SNAPSHOT)
         if swallowed := "\n".join(_exception_lines(runs)):
             warnings.append(Notice(WarningKind.RECORDING, swallowed, "exceptions"))
 
@@ -316,7 +342,9 @@ class Hosts:
         faults = ", ".join(f"{kind} {struck[kind]:,}" for kind in kinds) or "none"
 
         checks = []
-        if self.spec:
+        if self.model:
+            checks += [CORE_SPEC, "the state machines"]
+        elif self.spec:
             checks.append(self._open_spec or os.fspath(self.spec))
         if self.invariants:
             checks.append(quantity(len(self.invariants), "invariant"))
@@ -333,7 +361,11 @@ class Hosts:
 
     def _blind_spots(self, runs: Sequence[Run]) -> Iterator[str]:
         yield "These runs cannot show:"
-        if POWER_LOSS in self.faults:
+        for mistake in sorted(set.intersection(*(run.record.unnoticed for run in runs))):
+            yield f"  {mistake}, since `model` returns the same state; use commands that append"
+        if POWER_LOSS in self.faults and self.model:
+            yield "  a missing sync of a memory map, or in native code other than SQLite"
+        elif POWER_LOSS in self.faults:
             yield "  a torn write, or a missing sync of a folder, of a memory map, or in SQLite or other native code"
         else:
             yield "  a missing fsync or a torn write" if CRASH in self.faults else "  what a crash would lose"
@@ -364,6 +396,8 @@ class Hosts:
         lines = [f"seed {seed} fails", "", run.finding.text, ""]
         if run.finding.rule != UNSIMULATED:
             title = f"It needs {len(numbers)} of the seed's {drawn} faults:" if drawn else "The faults:"
+            if self.model and drawn:  # These faults are not reduced to those that the failure needs.
+                title = "The faults that have struck:"
             lines.append(title if numbers else "It needs no fault.")
             lines += [f"  {at:5.2f} s  {text}" for at, text in sorted(run.record.faults.values())]
             if self._is_raft and any("executor" in text for _, text in run.record.faults.values()):

@@ -41,8 +41,8 @@ class Calls:
             if call["node"] == host:
                 self.end(call, "info", error="the host has crashed")
 
-    async def read(self, process: Program, node: Node) -> None:
-        """Call the test's `read`."""
+    async def read(self, process: Program, node: Node) -> bool:
+        """Call the test's `read`. Return True if it has returned a value."""
         assert node.read is not None
         loop = self._loop
         call = self.begin(process.host, "read")
@@ -55,13 +55,14 @@ class Calls:
             reason = loop.describe(error)
             loop.record.refused_reads[reason] += 1
             self.end(call, "fail", error=reason)
-            return
+            return False
 
         if process.is_dead:
-            return
+            return False
         if not isinstance(value, str | None):
             hint = "return the text of the last command, or None before the first; to refuse, raise comitia.Refused"
             loop.refuse(f"answers `read` with {value!r:.60}", hint)
         loop.record.reads += 1
         loop.record.has_read_command |= value is not None
         self.end(call, "ok", value)
+        return True

@@ -16,7 +16,7 @@ import pickle
 import random
 import signal
 import sys
-from collections.abc import Callable
+from collections.abc import Callable, Collection
 from pathlib import Path
 from types import FrameType
 from typing import Any, NoReturn
@@ -36,6 +36,8 @@ READS = 60
 """The mean number of reads at each host in a run."""
 BURSTS = 0, 0, 1, 3, 6
 """A new leader gets one of these numbers of further commands."""
+MISDIRECTED_SHARE = 0.25
+"""With this share of the commands, another goes to any driver, whether it leads or not."""
 HANG_SECONDS = 60
 """A single callback may take this long, in real time."""
 MISTAKES = NameError, TypeError, AttributeError, AssertionError, ZeroDivisionError
@@ -55,14 +57,27 @@ class Play:
         self._file = (folder / RECORD).open("wb")
         self._loop = HostLoop(self._plan, folder, self._record, self._finish)
         self._network = HostNetwork(self._loop, self._send)
-        self._observer = Observer(self._loop, folder)
+        self._observer = self._make_observer(folder)
         self._loop.observe = self._observer.observe
         self._injector = Injector(self._loop, self._network, self._observer)
         self._draw = random.Random(f"{self._plan.seed} commands")
         self._numbers = itertools.count(1)
         self._greeted: dict[str, int] = {}
         """Each host's number of changes of term, vote or role when it last got a burst of commands."""
+        self._asked: dict[str, int] = {}
+        """That number when it last got reads."""
         self._caught: dict[BaseException, str] = {}
+
+    def _make_observer(self, folder: Path) -> Observer:
+        if not self._plan.has_model:
+            return Observer(self._loop, folder)
+        from .drivers import DriverObserver  # Other runs need not import a core.
+
+        return DriverObserver(self._loop, folder, self._aim)
+
+    def _aim(self, host: str, writes: Collection[str], has_messages: bool) -> tuple[int, Callable[[str], None]] | None:
+        """Ask the injector, which is created after the observer."""
+        return self._injector.aim(host, writes, has_messages)
 
     def run(self) -> None:
         plan = self._plan
@@ -103,6 +118,8 @@ class Play:
             takers = observer.takers()
             if takers:
                 self._propose(takers[int(chance * len(takers))])
+            if plan.has_model and chance < MISDIRECTED_SHARE:
+                self._submit(loop.running[draw.choice(plan.replicas)])
 
         await injecting
         self._record.gap = observer.gap(self._injector.calm_at, self._end())
@@ -122,6 +139,10 @@ class Play:
 
     def _propose(self, process: Program) -> None:
         if process in self._observer.takers():
+            self._submit(process)
+
+    def _submit(self, process: Program) -> None:
+        if self._observer.is_serving(process):
             self._loop.switch(process)
             self._loop.spawn(process, self._observer.propose(process, next(self._numbers)))
 
@@ -138,9 +159,17 @@ class Play:
             for _ in range(self._draw.choice(BURSTS)):
                 loop.call_later(delay, self._propose, process, context=loop.kernel.context)
 
+    def _read_during_election(self, host: str) -> None:
+        """Send reads to a driver that may be about to lead. It has yet to apply all that is committed."""
+        elections = self._observer.count(host, only_votes=True)
+        if elections != self._asked.get(host):
+            self._asked[host] = elections
+            for delay in (0, self._network.delay()):
+                self._loop.call_later(delay, self._observer.start_read, host, context=self._loop.kernel.context)
+
     def _finish(self) -> NoReturn:
         sys.settrace(None)
-        self._observer.calls.recorder.close()
+        self._observer.close()
         record = self._record
         self._loop.note_forgotten_tasks()
         reported = {*record.exceptions, *record.unhandled.values()}
@@ -157,8 +186,11 @@ class Play:
         observer.observe(self._loop.active)
         observer.digest.update(f"{self._loop.now} {host}".encode() + data)
         transmit(data)
-        if self._plan.is_raft:
+        if self._plan.sees_raft:
             self._greet_leader(self._loop.active)
+        if self._plan.has_model and self._plan.has_reads and host in self._plan.replicas:
+            self._read_during_election(host)
+        observer.sent(self._loop.active)
         self._injector.sent(host)
 
     # --- diagnosis ----------------------------------------------------------------------------------------------------
@@ -183,7 +215,7 @@ class Play:
 
         def note_logged(*arguments: Any, **options: Any) -> logging.LogRecord:
             record = make_record(*arguments, **options)
-            if record.exc_info and record.exc_info[1] is not None:
+            if record.exc_info and record.exc_info[1] is not None and not loop.active.power_off:
                 self._record.exceptions[loop.describe(record.exc_info[1])] += 1
             return record
 

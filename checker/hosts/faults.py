@@ -5,18 +5,21 @@ When its time comes, an ordinary fault is "armed". It strikes as soon as its hos
 
 A "deposing" partition cuts off the current leader until the others have elected a new one. The schedule waits for
 that before the next partition. A fault of the kind TWINS only changes routes, and does so at once.
+
+A crash that is "aimed" at a kind of write waits until `drivers.py` asks for it.
 """
 
 from __future__ import annotations
 
 import asyncio
 from collections.abc import Callable, Collection
+from dataclasses import replace
 
 from ..fault_tests.names import CRASH, PARTITION
 from .host_loop import HostLoop
 from .network import HostNetwork
 from .observer import Observer
-from .plan import FAULTY_SHARE, POWER_LOSS, TWINS, Fault
+from .plan import AIMED_SHARE, AT_SEND, FAULTY_SHARE, POWER_LOSS, TWINS, WRITES, Fault
 
 POLLS = 1000
 """A wait for an election polls the leader this many times before it gives up."""
@@ -41,6 +44,8 @@ class Injector:
         self._has_awaited_answers = False
         self._armed: dict[Fault, int] = {}
         """The faults that wait for a send, each with the number of changes of its host before it."""
+        self._aimed: list[Fault] = []
+        """The crashes that wait for a driver's write."""
 
     async def run(self) -> None:
         """Begin each fault at its time."""
@@ -50,7 +55,9 @@ class Injector:
             if fault.deposes:
                 await self._wait_until(lambda: self._observer.leader is not None)
                 self.postponed_seconds = loop.now - fault.at
-            if fault.kind == TWINS:
+            if fault.write:
+                self._aimed.append(fault)
+            elif fault.kind == TWINS:
                 self._route(fault)
             elif fault.deposes and self._observer.leader is not None:
                 self._deposing = loop.spawn(loop.kernel, self._depose(fault, self._observer.leader))
@@ -65,6 +72,25 @@ class Injector:
         for fault, before in list(self._armed.items()):
             if fault.hosts[0] == host and self._observer.count(host, fault.awaits_vote) > before:
                 self._loop.kernel.context.copy().run(self._inject, fault, " right after a send")
+
+    def aim(self, host: str, writes: Collection[str], has_messages: bool) -> tuple[int, Callable[[str], None]] | None:
+        """Take a crash that waits for one of these kinds of write. Return its moment, and a function to inject it.
+
+        `has_messages` is true if messages wait for the write.
+        """
+        waiting = [fault for fault in self._aimed if fault.write in writes and host in fault.hosts]
+        waiting = [fault for fault in waiting if has_messages or fault.moment != AT_SEND]
+        fault = max(waiting, key=lambda fault: WRITES.index(fault.write), default=None)
+        if fault is None or self._loop.now > self.postponed_seconds + self._plan.seconds * AIMED_SHARE:
+            return None
+        self._aimed.remove(fault)
+
+        def inject(moment: str) -> None:
+            aimed = replace(fault, hosts=(host,))
+            self._armed[aimed] = 0
+            self._loop.kernel.context.copy().run(self._inject, aimed, f" {moment} {fault.write}")
+
+        return fault.moment, inject
 
     async def _wait_for(self, planned_at: float, *, awaits_election: bool) -> None:
         """Sleep until a time of the schedule, plus all delays so far. Optionally wait for a pending election."""

@@ -9,10 +9,8 @@ from __future__ import annotations
 
 import asyncio
 import datetime
-import fcntl
 import gc
 import importlib.machinery
-import mmap
 import os
 import pkgutil
 import random
@@ -20,12 +18,11 @@ import sys
 import time
 from collections.abc import Callable, Collection
 from functools import partial
-from pathlib import Path
 from typing import Any
 
-from .disk import Disk
 from .host_loop import HostLoop, is_standard
 from .plan import identity
+from .syncs import track_syncs
 from .virtual.clocks import Clocks
 from .virtual.loop import serial_hash
 
@@ -92,7 +89,7 @@ def replace_world(loop: HostLoop, seed: int, native: Collection[str]) -> None:
     _replace("signal.signal", lambda _number, _handler: 0)  # No signal is ever sent.
     _replace("os.fsync", lambda _file: None)  # It takes real time.
     if loop.plan.tracks_syncs:
-        _track_syncs(loop)
+        track_syncs(lambda: None if loop.active.is_dead else loop.disks.get(loop.active.host))
     _replace("queue.SimpleQueue", pkgutil.resolve_name("queue._PySimpleQueue"))  # The native one waits unseen.
     _replace("os.getpid", lambda: loop.active.pid)
     _replace("socket.gethostname", lambda: identity(loop.active.host))
@@ -120,45 +117,6 @@ def _audit(loop: HostLoop, event: str, arguments: tuple[Any, ...]) -> None:
 def _replace(name: str, value: object) -> None:
     owner, _, attribute = name.rpartition(".")
     setattr(pkgutil.resolve_name(owner), attribute, value)
-
-
-def _track_syncs(loop: HostLoop) -> None:
-    """Report to the disk of the active host which files Python writes, and each way of making a write durable."""
-    real_open = os.open
-
-    def report(method: Callable[..., None], *arguments: object) -> None:
-        disk = loop.disks.get(loop.active.host)
-        if disk is not None and not loop.active.is_dead:
-            method(disk, *arguments)
-
-    def sync(fd: Any) -> None:
-        report(Disk.sync, fd if isinstance(fd, int) else fd.fileno())
-
-    def open_file(path: Any, flags: int, *arguments: Any, **options: Any) -> int:
-        descriptor = real_open(path, flags, *arguments, **options)
-        if flags & (os.O_WRONLY | os.O_RDWR) and options.get("dir_fd") is not None:  # The audit event lacks the folder.
-            report(Disk.writes_to, descriptor)
-        if flags & (os.O_SYNC | os.O_DSYNC):
-            report(Disk.exempt, descriptor)
-        return descriptor
-
-    def audit(event: str, arguments: tuple[Any, ...]) -> None:
-        if event == "open" and arguments[2] & (os.O_WRONLY | os.O_RDWR) and not isinstance(arguments[0], int):
-            path = Path(os.path.realpath(os.fsdecode(arguments[0])))
-            if path.is_relative_to(loop.active.folder):
-                report(Disk.will_write, path)
-        elif event in ("os.rename", "os.link", "os.remove"):
-            report(Disk.find_created)
-        elif event == "mmap.__new__" and arguments[0] >= 0 and arguments[2] not in (mmap.ACCESS_READ, mmap.ACCESS_COPY):
-            report(Disk.exempt, arguments[0])  # A map's `flush` has no audit event.
-        elif event == "fcntl.fcntl" and arguments[1] == getattr(fcntl, "F_FULLFSYNC", None):
-            sync(arguments[0])
-
-    _replace("os.fsync", sync)
-    _replace("os.fdatasync", sync)
-    _replace("os.sync", partial(report, Disk.sync_all))
-    _replace("os.open", open_file)
-    sys.addaudithook(audit)
 
 
 def _replace_clocks(loop: HostLoop) -> None:

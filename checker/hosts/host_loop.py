@@ -30,7 +30,7 @@ from typing import Any, NoReturn
 from greenlet import getcurrent, greenlet
 
 from ..fault_tests.outages import ASSERTION_FAILED, Refused, call_failure, is_outage
-from .disk import Disk
+from .disk import Disk, StrictDisk
 from .plan import Command, Plan, Record, identity
 from .virtual.loop import CURRENT, Killed, Process, VirtualLoop
 
@@ -67,6 +67,8 @@ class Program(Process):
     stopped: asyncio.Future[None] | None = None
     exception_handler: Callable[..., object] | None = None
     has_network: bool = False
+    power_off: Callable[[], None] | None = None
+    """Crashes the process. It is set once a sync has failed, since the program then may, and should, give up."""
     random_state: Any = None
     """The state of the functions of `random`, or None before the process first runs."""
     executor: Any = None
@@ -88,7 +90,8 @@ class HostLoop(VirtualLoop):
         self._finish = finish
         self.observe: Callable[[Program], None] = lambda program: None
         self.running: dict[str, Program] = {}
-        self.disks = {name: Disk(folder / "hosts" / name) for name in plan.replicas if plan.tracks_syncs}
+        make_disk = StrictDisk if plan.has_model else Disk
+        self.disks = {name: make_disk(folder / "hosts" / name) for name in plan.replicas if plan.tracks_syncs}
         self.callbacks = 0
         self.kernel = self.active = Program("", folder=str(folder), variables=dict(os.environb), path=sys.path)
         self.kernel.modules["__main__"] = sys.modules["__main__"]
@@ -118,6 +121,11 @@ class HostLoop(VirtualLoop):
             self.record.refusal += f"\nhint: {hint}"
         self._finish()
 
+    def fail(self, rule: str, text: str) -> NoReturn:
+        """End the run, because it has broken a rule."""
+        self.record.failure = self.record.failure or (rule, text, self.now)
+        self._finish()
+
     def exited(
         self, reason: str, *, is_clean: bool, hint: str | None = None, error: BaseException | None = None
     ) -> NoReturn:
@@ -125,6 +133,8 @@ class HostLoop(VirtualLoop):
         if hint:
             reason += f"\nhint: {hint}"
         process = self.active
+        if process.power_off is not None:
+            process.power_off()
         if process.host in self.plan.clients and not process.is_dead:
             text = f"the client {process.host} has ended: {reason}"
             if isinstance(error, Exception):
@@ -140,7 +150,7 @@ class HostLoop(VirtualLoop):
 
         self.switch(self.kernel)
         self.record.gap = f"the program of {process.host} has ended after {self.now:.2f} s: {reason}"
-        if self.record.shared and not hint:
+        if self.record.shared and not (hint or self.plan.has_model):
             self.record.gap += "\nhint: hosts share each installed package, unless `own` names it"
         self._finish()
 
@@ -171,7 +181,7 @@ class HostLoop(VirtualLoop):
 
     def note_call_error(self, process: Program, function: str, error: BaseException) -> None:
         """Fail the run for an exception of the test's `function`, unless it is a refusal or a fault explains it."""
-        if not (isinstance(error, Refused | asyncio.CancelledError) or is_outage(error)):
+        if not (isinstance(error, Refused | asyncio.CancelledError) or is_outage(error) or process.power_off):
             text = f"`{function}` has raised {self.describe(error)}, on {process.host} after {self.now:.2f} s"
             self._fail(process, *call_failure(error, text))
 
@@ -371,7 +381,7 @@ class HostLoop(VirtualLoop):
         task = getattr(handle._callback, "__self__", None)
         if isinstance(task, asyncio.Task) and task.done():
             self._note_assertion(process, task._exception)  # `exception()` would mark it as retrieved.
-            if isinstance(task._exception, Exception):
+            if isinstance(task._exception, Exception) and not process.power_off:
                 # A crash cancels this timer, since it may have kept a waiting task from handling the exception.
                 self.call_later(RETRIEVAL_SECONDS, self._failed_tasks.append, task, context=process.context)
         process.context.copy().run(self.observe, process)
@@ -418,7 +428,8 @@ class HostLoop(VirtualLoop):
 
     def create_task(self, coro: Any, **options: Any) -> asyncio.Task[Any]:
         task = super().create_task(coro, **options)
-        self._owners[task] = self.active
+        # The simulation's own code runs without a switch, so `active` may still be the last program.
+        self._owners[task] = (options.get("context") or {}).get(CURRENT, self.active)
         return task
 
     def _all_tasks(self, loop: object = None) -> set[asyncio.Task[Any]]:
@@ -451,7 +462,7 @@ class HostLoop(VirtualLoop):
         error = context.get("exception")
         if error is not None and not isinstance(error, Killed):
             self._note_assertion(self.active, error)
-            if not self.active.is_dead:
+            if not (self.active.is_dead or self.active.power_off):
                 self._note_unhandled(error, self.describe(error))
             handler = self.active.exception_handler or HostLoop.default_exception_handler
             handler(self, context)

@@ -30,6 +30,7 @@ class Node:
     progress: Callable[[dict[str, Any]], object] | None
     succeeded: Callable[[Any], object] | None
     read: Callable[[Any], object] | None
+    model: Callable[[list[bytes]], Any] | None
     last: Any = None
     """The latest state. Valid once `is_observed`."""
     is_observed: bool = False
@@ -90,8 +91,7 @@ class NodeFinder:
         return name == "__main__" and wanted == _main_name()
 
     def _make_node(self, instance: object) -> Node:
-        state, propose, progress, succeeded, read = self._load_functions()
-        return Node(instance, state=state, propose=propose, progress=progress, succeeded=succeeded, read=read)
+        return Node(instance, *self._load_functions())
 
     def _load_functions(self) -> tuple[Any, ...]:
         """Unpickle the test's functions, in the order in which `api` passes them to `pickle_functions`.

@@ -114,11 +114,10 @@ class Observer:
             self._print(line)
         if host in plan.correct:
             if plan.open_spec == RAFT:
-                self._note_leader(host, event)
+                self._note_leader(host, leading_term(event))
             self._progress.note_event(line, event)
 
-    def _note_leader(self, host: str, event: dict[str, Any]) -> None:
-        term = leading_term(event)
+    def _note_leader(self, host: str, term: int | None) -> None:
         if term is not None and term > self._leader_term:
             self.leader = host
             self._leader_term = term
@@ -201,9 +200,16 @@ class Observer:
         self._record.states.append((self._loop.now, host, states))
         self._progress.note_states(states, progress)
 
+    def sent(self, process: Program) -> None:
+        """Note that the active process has written to the network."""
+
+    def close(self) -> None:
+        """Complete the files of the run."""
+        self.calls.recorder.close()
+
     def count(self, host: str, only_votes: bool) -> int:
         """Return the number of a host's changes so far, or only of those of a Raft's term, vote or role."""
-        return self._elections[host] if only_votes and self._plan.is_raft else self._changes[host]
+        return self._elections[host] if only_votes and self._plan.sees_raft else self._changes[host]
 
     def crashed(self, host: str) -> None:
         self.calls.crashed(host)
@@ -250,15 +256,18 @@ class Observer:
 
     def takers(self) -> list[Program]:
         """Return the processes to which a command may be proposed: with Raft, all that believe that they lead."""
-        return [process for process in self._loop.running.values() if self._takes_commands(process)]
+        return list(filter(self._may_lead, filter(self.is_serving, self._loop.running.values())))
 
-    def _takes_commands(self, process: Program) -> bool:
+    def is_serving(self, process: Program) -> bool:
+        """Return True if a process runs, and has started far enough to be given a command."""
         node = self._nodes.get(process)
         if process.is_dead or node is None or not node.propose:
             return False
-        if node.state is not None and not node.is_observed:
-            return False
-        return not isinstance(node.last, RaftState) or str(node.last.role).lower() == "leader"
+        return node.state is None or node.is_observed
+
+    def _may_lead(self, process: Program) -> bool:
+        state = self._nodes[process].last
+        return not isinstance(state, RaftState) or str(state.role).lower() == "leader"
 
     def unanswered(self, host: str) -> set[str]:
         """Return the commands for which a running host still owes an answer that will be checked."""
@@ -274,7 +283,10 @@ class Observer:
         node = self._nodes.get(process)
         if node is not None and node.is_observed and not process.is_dead:
             self._loop.switch(process)
-            self._loop.spawn(process, self.calls.read(process, node))
+            self._loop.spawn(process, self._read(process, node))
+
+    async def _read(self, process: Program, node: Node) -> None:
+        await self.calls.read(process, node)
 
     async def propose(self, process: Program, number: int) -> None:
         """Propose a command. Without a successful answer, it may still take effect at any later time."""
@@ -306,9 +318,12 @@ class Observer:
         self._record.successes += 1
         if command not in self._committed_commands and self._record.early_answer is None:
             text = EARLY_ANSWER.format(host=process.host, command=command, answer=answer, at=self._loop.now)
-            hint = "" if command in repr(node.last.log) else UNLOGGED.format(command=command)
+            hint = "" if self._has_logged(process, command) else UNLOGGED.format(command=command)
             self._record.early_answer = self._loop.now, text + hint
         return True
+
+    def _has_logged(self, process: Program, command: str) -> bool:
+        return command in repr(self._nodes[process].last.log)
 
     def _is_success(self, succeeded: Callable[[Any], object], answer: object) -> bool:
         try:

@@ -30,6 +30,16 @@ DEPOSE_EVERY = 3
 """One in this many partitions cuts off a Raft's leader."""
 FAULTY_SHARE = 0.65
 """The first part of a run, in which faults begin. The rest gives the hosts time to make progress."""
+RARE_WRITES = ("the leader's snapshot", "a truncation")
+WRITES = ("entries", "a term or a vote", "its own snapshot", *RARE_WRITES)
+"""The kinds of writes that a `RaftCore` asks for, from the most common to the rarest."""
+AT_FAILED_SYNC = -2
+AT_SEND = -1
+AT_END = 0
+AIMED_SHARE = 0.8
+"""The first part of a run, in which the crashes during writes strike."""
+UNCRASHED_EVERY = 4
+"""In one of this many runs, no driver crashes."""
 PLAN = "plan.pickle"
 RECORD = "record.pickle"
 OUTPUT = "output.txt"
@@ -53,6 +63,10 @@ class Fault:
     """True if only a Raft's new term, vote or role counts as that change. Otherwise a change is mostly a new entry."""
     deposes: bool = False
     """True for a partition that cuts off the leader, and whose `seconds` begin when another one is elected."""
+    write: str = ""
+    """One of WRITES, for a crash of the first of `hosts` whose driver makes such a write, or else empty."""
+    moment: int = 0
+    """When that crash strikes: AT_SEND, AT_END, AT_FAILED_SYNC, or after this many changes of the files."""
 
 
 def identity(host: str) -> str:
@@ -62,10 +76,17 @@ def identity(host: str) -> str:
 
 def draw_faults(plan: Plan, kinds: Sequence[str]) -> tuple[Fault, ...]:
     """Return the faults of a plan's seed, numbered in the order of their times."""
+    # A crash also ends whatever a driver has got wrong in memory, such as a request that it has forgotten.
+    if plan.has_model and plan.seed % UNCRASHED_EVERY == 2 and PARTITION in kinds:
+        kinds = [kind for kind in kinds if kind not in (CRASH, POWER_LOSS)]
     # Crashes and power losses share one kind's part of the schedule, so that they do not crowd out the partitions.
     has_both = CRASH in kinds and POWER_LOSS in kinds
     drawn_kinds = [kind for kind in kinds if not (has_both and kind == POWER_LOSS)]
     faults = _draw_outages(plan.seed, plan.replicas, drawn_kinds, plan.seconds)
+    if plan.has_model:  # With all of these and the aimed crashes, there would hardly ever be a leader.
+        faults = faults[::2]
+        if PARTITION in kinds:
+            faults[-1] = replace(faults[-1], kind=PARTITION)
     if has_both:
         draw = random.Random(f"{plan.seed} power")
         faults = [
@@ -76,7 +97,7 @@ def draw_faults(plan: Plan, kinds: Sequence[str]) -> tuple[Fault, ...]:
         # Count from the end, so that the last partition always deposes.
         deposing = partitions[::-DEPOSE_EVERY]
         faults = [replace(fault, deposes=fault in deposing) for fault in faults]
-    faults = sorted([*faults, *_draw_routes(plan)], key=lambda fault: fault.at)
+    faults = sorted([*faults, *_draw_routes(plan), *_draw_aimed(plan, kinds)], key=lambda fault: fault.at)
     return tuple(replace(fault, number=number) for number, fault in enumerate(faults, 1))
 
 
@@ -89,6 +110,29 @@ def _draw_routes(plan: Plan) -> Iterator[Fault]:
             callers = [host for host in others if draw.random() < 0.5]
             at = plan.seconds * FAULTY_SHARE * choice / TWIN_CHOICES
             yield Fault(number=0, kind=TWINS, hosts=(replica, *callers), at=at, seconds=0)
+
+
+def _draw_aimed(plan: Plan, kinds: Sequence[str]) -> Iterator[Fault]:
+    """Yield crashes for a driver's writes of each kind: at its next send, in the middle, and right afterwards.
+
+    One more follows a sync that fails.
+    """
+    crashes = [kind for kind in (CRASH, POWER_LOSS) if kind in kinds]
+    if not (plan.has_model and crashes):
+        return
+    draw = random.Random(f"{plan.seed} writes")
+    for write in WRITES:
+        for moment in draw.sample([AT_SEND, AT_END, draw.randint(1, 3)], draw.randint(2, 3)):
+            kind = draw.choice(crashes) if moment > 0 else crashes[-1]
+            at = plan.seconds * draw.uniform(0, FAULTY_SHARE / 2)
+            # Any host would do for a common write, but the first to make it is always the leader.
+            hosts = plan.replicas if write in RARE_WRITES else [draw.choice(plan.replicas)]
+            yield Fault(
+                0, kind, tuple(hosts), at, plan.seconds * draw.choice((0.001, 0.025)), write=write, moment=moment
+            )
+    if POWER_LOSS in crashes:
+        at = plan.seconds * draw.uniform(0, FAULTY_SHARE)
+        yield Fault(0, POWER_LOSS, tuple(plan.replicas), at, plan.seconds / 40, write=WRITES[0], moment=AT_FAILED_SYNC)
 
 
 def _draw_outages(seed: int, names: Sequence[str], kinds: Sequence[str], seconds: float) -> list[Fault]:
@@ -136,7 +180,9 @@ class Plan:
     """The name of the nodes' class. Without one, the module `node_module` is itself the node."""
     node_module: str | None
     functions: bytes
-    """The functions `state`, `propose`, `progress`, `succeeded` and `read`."""
+    """The functions `state`, `propose`, `progress`, `succeeded`, `read` and `model`."""
+    has_model: bool
+    """True if the programs are drivers of `RaftCore`."""
     has_reads: bool
     tracks_syncs: bool
     """True if the test asks for power losses, even if `faults` has none left."""
@@ -177,6 +223,11 @@ class Plan:
         return [name for name in self.replicas if name not in self.twins]
 
     @property
+    def sees_raft(self) -> bool:
+        """Return True if the run knows the terms, roles and commits of a Raft, from states or from cores."""
+        return self.is_raft or self.has_model
+
+    @property
     def can_change_leader(self) -> bool:
         """Return True for a Raft that has a majority without its leader."""
         return self.open_spec == RAFT and len(self.replicas) >= 3
@@ -205,6 +256,8 @@ class Record:
     reads: int = 0
     """The number of reads that have returned."""
     has_read_command: bool = False
+    unnoticed: set[str] = field(default_factory=set)
+    """The mistakes in applying commands that would not have changed the value of `model`."""
     refused_reads: Counter[str] = field(default_factory=Counter)
     """The exceptions that `read` has raised."""
     faulty: dict[str, object] = field(default_factory=dict)

@@ -56,7 +56,10 @@ class Progress:
                     break
         if state.commit > self._commit and state.commit >= self._first_command:
             self._commit = state.commit
-            self._committed_at = self._loop.now
+            self.note_committed_command()
+
+    def note_committed_command(self) -> None:
+        self._committed_at = self._loop.now
 
     def note_states(self, states: dict[str, bytes], progress: Callable[[dict[str, Any]], object] | None) -> None:
         """Evaluate the test's function `progress` on the pickled states of the running hosts."""
@@ -80,7 +83,7 @@ class Progress:
 
     def why_insufficient(self, calm_at: float, end: float, *, has_function: bool) -> str | None:
         """Say why a finished run has made too little progress, if it has. Its last fault has ended at `calm_at`."""
-        if self._plan.is_raft and self._committed_at is None:
+        if self._plan.sees_raft and self._committed_at is None:
             hint = "check `propose`, and that `state` shows the commands; with slow timeouts, raise `seconds`"
             return f"no proposed command was committed in {self._plan.seconds:g} s\nhint: {hint}"
         if self._plan.needs_decisions and self._committed_at is None:

@@ -96,7 +96,8 @@ class Runner:
         if record.failure is not None:
             findings.append(Finding(*record.failure))
         # `times` has an entry for each line of the trace, so it is empty if there is no trace.
-        if self.judge is not None and record.times:
+        # A driver's run ends at a broken rule of its contract, whose report says more than that of the trace.
+        if self.judge is not None and record.times and not (plan.has_model and record.failure):
             self.judge.shared_files.add(self.folder / TRACE)
             with isolated():
                 judgement = self.judge(self.folder / TRACE)

@@ -13,12 +13,33 @@ from .runs import UNSIMULATED, Run, Runner
 
 def shrink_faults(runner: Runner, run: Run) -> Run:
     """Drop faults as long as the same rule breaks, until each one is needed. Runs end soon after the failure."""
+    if run.plan.has_model:
+        return _with_last_faults(runner, run)
     tried: set[tuple[Fault, ...]] = set()
     while run.finding is not None and run.finding.rule != UNSIMULATED:
         smaller = _fail_with_fewer(runner, run.plan, run.finding, tried)
         if smaller is None:
             break
         run = smaller
+    return run
+
+
+def _with_last_faults(runner: Runner, run: Run) -> Run:
+    """Keep only the last few faults, if they suffice. A crash that is aimed at a write needs no others to find it."""
+    finding = run.finding
+    if finding is None or finding.rule == UNSIMULATED:
+        return run
+    times = run.record.faults
+    struck = sorted(
+        (fault for fault in run.plan.faults if fault.number in times), key=lambda fault: times[fault.number]
+    )
+    until = finding.at + run.plan.seconds / 10
+    for count in (0, 1, 2, 4):
+        if count < len(struck):
+            fewer = tuple(fault for fault in run.plan.faults if fault in struck[len(struck) - count :])
+            smaller = runner.run(replace(run.plan, faults=fewer, until=until))
+            if smaller.finding is not None and smaller.finding.rule == finding.rule:
+                return smaller
     return run
 
 

@@ -2,6 +2,7 @@
 
 python raft_driver.py serve a     run the server a of cluster.json
 python raft_driver.py set x 1     write
+python raft_driver.py append x 2  add to the end of a value
 python raft_driver.py get x       read
 """
 
@@ -17,23 +18,49 @@ from pathlib import Path
 from comitia.impl.codec import DecodeError, codec_for
 from comitia.impl.raft import Compaction, Config, DurableState, Proposal, RaftCore, Read, Receipt, Refusal, Tick, Tracer
 
-CLUSTER = {name: address.rsplit(":", 1) for name, address in json.loads(Path("cluster.json").read_text()).items()}
 CODEC = codec_for("raft")
 TICK_SECONDS = 0.05
-SNAPSHOT_ENTRIES = 100
+SNAPSHOT_ENTRIES = int(os.environ.get("SNAPSHOT_ENTRIES", "100"))
 MESSAGE, SET, GET, TRY_ANOTHER = b"m", b"s", b"g", b"?"
 
 
-def save(path, data):
-    """Replace a file. After a crash it has the old or the new content, and after the return the new."""
-    with open(f"{path}.new", "wb") as file:
-        file.write(data)
-        file.flush()
-        os.fsync(file.fileno())
-    os.replace(f"{path}.new", path)
-    folder = os.open(path.parent, os.O_RDONLY)
-    os.fsync(folder)
-    os.close(folder)
+def read_cluster():
+    """Return the address of each server, from the variable CLUSTER or else from cluster.json."""
+    addresses = json.loads(os.environ.get("CLUSTER") or Path("cluster.json").read_text())
+    return {name: address.rsplit(":", 1) for name, address in addresses.items()}
+
+
+class Disk:
+    """The durable state, in one file. After a crash it has the old or the new state, and after `save` the new."""
+
+    def __init__(self, folder, name="raft"):
+        self.file = folder / f"{name}.state"
+
+    def load(self):
+        self.durable = CODEC.decode_state(self.file.read_bytes()) if self.file.exists() else DurableState()
+        self.write()  # a crash may have come before the last sync
+        return self.durable
+
+    def save(self, persist):
+        self.durable = self.durable.after(persist)
+        self.write()
+
+    def write(self):
+        with open(f"{self.file}.new", "wb") as file:
+            file.write(CODEC.encode_state(self.durable))
+            file.flush()
+            os.fsync(file.fileno())
+        os.replace(f"{self.file}.new", self.file)
+        folder = os.open(self.file.parent, os.O_RDONLY)
+        os.fsync(folder)
+        os.close(folder)
+
+
+def execute(store, command):
+    """Carry out `key=value` or `key+=value`."""
+    target, _, value = command.decode(errors="replace").partition("=")
+    key = target.removesuffix("+")
+    store[key] = value if key == target else store.get(key, "") + value
 
 
 def write_frame(writer, data):
@@ -61,20 +88,21 @@ async def link(address, outbox):
 
 class Server:
     def __init__(self, name):
-        self.name, self.file = name, Path(f"{name}.state")
-        is_restart = self.file.exists()
-        self.durable = CODEC.decode_state(self.file.read_bytes()) if is_restart else DurableState()
-        self.store = json.loads(self.durable.snapshot.data) if self.durable.snapshot else {}
-        peers = [peer for peer in CLUSTER if peer != name]
-        self.core = RaftCore(name, peers, Config.service(), lambda: random.randint(10, 20), self.durable)
+        self.name, self.cluster = name, read_cluster()
         self.inbox = asyncio.Queue(1000)
-        self.outboxes = {peer: asyncio.Queue(1000) for peer in peers}
-        self.tracer = Tracer(self.core, is_restart)
+        self.outboxes = {peer: asyncio.Queue(1000) for peer in self.cluster if peer != name}
 
     async def serve(self):
-        async with await asyncio.start_server(self.receive, *CLUSTER[self.name]):
-            save(self.file, CODEC.encode_state(self.durable))
-            links = [link(CLUSTER[peer], outbox) for peer, outbox in self.outboxes.items()]
+        # Listen first: a second copy of this server must fail before it touches the disk.
+        async with await asyncio.start_server(self.receive, *self.cluster[self.name]):
+            self.disk = Disk(Path(), self.name)
+            is_restart = self.disk.file.exists()
+            durable = self.disk.load()
+            self.store = json.loads(durable.snapshot.data) if durable.snapshot else {}
+            peers = list(self.outboxes)
+            self.core = RaftCore(self.name, peers, Config.service(), lambda: random.randint(10, 20), durable)
+            self.tracer = Tracer(self.core, is_restart)
+            links = [link(self.cluster[peer], outbox) for peer, outbox in self.outboxes.items()]
             await asyncio.gather(self.run(), self.tick(), *links)
 
     async def tick(self):
@@ -99,7 +127,7 @@ class Server:
             inputs = [] if self.core.has_more else [await self.inbox.get()]
             inputs += [self.inbox.get_nowait() for _ in range(self.inbox.qsize())]
             # Now and then, replace the log by a snapshot of the store.
-            if len(self.durable.entries) >= SNAPSHOT_ENTRIES:
+            if len(self.disk.durable.entries) >= SNAPSHOT_ENTRIES:
                 inputs.append(Compaction(json.dumps(self.store).encode()))
             effects = self.core.handle(inputs)
             self.record(self.tracer.take())  # only for the check against the specification
@@ -107,8 +135,7 @@ class Server:
             self.send(effects.early)
             await asyncio.sleep(0)  # lets those messages leave
             if effects.persist:
-                self.durable = self.durable.after(effects.persist)
-                save(self.file, CODEC.encode_state(self.durable))
+                self.disk.save(effects.persist)
             if effects.persist or effects.send:
                 self.record(self.tracer.saved())  # only for the check against the specification
             self.send(effects.send)
@@ -126,8 +153,7 @@ class Server:
             self.store = json.loads(effects.restore.data)
         for committed in effects.apply:
             if isinstance(committed.entry.value, bytes):
-                key, _, value = committed.entry.value.decode(errors="replace").partition("=")
-                self.store[key] = value
+                execute(self.store, committed.entry.value)
             if committed.context:  # a client of this server is waiting
                 write_frame(committed.context, b'"ok"')
         for key, writer in effects.reads:
@@ -142,13 +168,15 @@ class Server:
 
     def record(self, events):
         """Append to a file that all servers share, so that its order is one in which the events happened."""
+        if not events:
+            return
         with open("events.ndjson", "ab", buffering=0) as file:
             file.write("".join(event.to_json(0) + "\n" for event in events).encode())
 
 
 async def ask(request):
     """Ask the servers in turn until the leader answers. A repeated write may be applied twice."""
-    for address in itertools.islice(itertools.cycle(CLUSTER.values()), 300):
+    for address in itertools.islice(itertools.cycle(read_cluster().values()), 300):
         with suppress(OSError, EOFError):
             async with asyncio.timeout(2):
                 reader, writer = await asyncio.open_connection(*address)
@@ -163,10 +191,10 @@ async def ask(request):
 
 if __name__ == "__main__":
     match sys.argv[1:]:
-        case ["serve", name] if name in CLUSTER:
+        case ["serve", name] if name in read_cluster():
             asyncio.run(Server(name).serve())
-        case ["set", key, value] if "=" not in key:
-            print(asyncio.run(ask(SET + f"{key}={value}".encode())))
+        case ["set" | "append" as verb, key, value] if "=" not in key and "+" not in key:
+            print(asyncio.run(ask(SET + f"{key}{'=' if verb == 'set' else '+='}{value}".encode())))
         case ["get", key]:
             print(asyncio.run(ask(GET + key.encode())))
         case _:

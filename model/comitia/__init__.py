@@ -30,6 +30,7 @@ if TYPE_CHECKING:
     from .checker.fault_tests.outages import Refused  # pyright: ignore[reportMissingImports]
     from .checker.histories.result import HistoryResult  # pyright: ignore[reportMissingImports]
     from .checker.hosts.api import Hosts, RunFailed  # pyright: ignore[reportMissingImports]
+    from .checker.hosts.stores import check_store  # pyright: ignore[reportMissingImports]
     from .checker.interactive.model import Model  # pyright: ignore[reportMissingImports]
     from .checker.mutation.results import MutationResult  # pyright: ignore[reportMissingImports]
     from .checker.processes.api import Processes  # pyright: ignore[reportMissingImports]
@@ -70,6 +71,7 @@ __all__ = [
     "TraceStep",
     "Validation",
     "check",
+    "check_store",
     "enter_private_network",
     "linearize",
     "load",
@@ -92,6 +94,7 @@ _HOMES |= dict.fromkeys(("Call", "Cluster", "NoProgress", "Packet"), ".checker.c
 _HOMES |= {
     "SpecError": ".model.diagnostics",
     "TraceStep": ".checker.results.api_result",
+    "check_store": ".checker.hosts.stores",
     "Node": ".checker.processes.nodes",
     "Processes": ".checker.processes.api",
     "enter_private_network": ".checker.processes.private_network",

@@ -46,11 +46,11 @@ def cluster(folder, driver, names):
 
 
 @pytest.mark.full
-def test_the_raft_driver_survives_kills_and_catches_up_from_a_snapshot(tmp_path):
+def test_the_raft_driver_survives_kills_and_catches_up_from_a_snapshot(tmp_path, monkeypatch):
     source = (DOCS / "examples/raft_driver.py").read_text()
-    assert "SNAPSHOT_ENTRIES = 100\n" in source
     # Frequent snapshots that keep no entries, so that c needs one.
-    source = source.replace("SNAPSHOT_ENTRIES = 100", "from dataclasses import replace\nSNAPSHOT_ENTRIES = 2")
+    monkeypatch.setenv("SNAPSHOT_ENTRIES", "2")
+    source = source.replace("import sys\n", "import sys\nfrom dataclasses import replace\n")
     (tmp_path / "driver.py").write_text(
         source.replace("Config.service()", "replace(Config.service(), retained_entries=0)")
     )
@@ -97,3 +97,11 @@ def test_the_drivers_and_their_pages_import_only_public_names(path):
 @pytest.mark.full
 def test_the_examples_of_the_reference_print_what_it_shows(tmp_path):
     follow_and_record(["docs/reference/cores.md"], tmp_path)
+
+
+def test_importing_a_core_loads_no_third_party_package():
+    program = (
+        "import sys; old = {*sys.modules}; import comitia.impl.raft, comitia.impl.pbft; print(*{*sys.modules} - old)"
+    )
+    loaded = subprocess.check_output([sys.executable, "-c", program], text=True).split()
+    assert {name.partition(".")[0] for name in loaded} - sys.stdlib_module_names == {"comitia"}

@@ -1,0 +1,376 @@
+"""Observes programs that drive a `RaftCore`, by wrapping its constructor and the two methods that take its inputs.
+
+`cores` checks each driver's disk and messages, and keeps the trace. This module compares the state machines and the
+answers with the committed log, and lets crashes strike during writes.
+"""
+
+from __future__ import annotations
+
+import inspect
+import random
+import re
+import sys
+from bisect import bisect
+from collections import Counter
+from collections.abc import Callable, Collection, Generator, Iterable
+from contextlib import contextmanager
+from dataclasses import dataclass, replace
+from functools import partial
+from pathlib import Path
+from typing import Any, NoReturn
+
+from ...impl.raft import DurableState, Effects, RaftCore, Receipt, Role
+from ..fault_tests.outages import Refused
+from .cores import MIN_CHANCES, RULES, Cores
+from .disk import Contents, Disk, StrictDisk
+from .host_loop import HostLoop, Program
+from .nodes import Node
+from .observer import COMMAND, Observer
+from .plan import AT_FAILED_SYNC, AT_SEND, WRITES
+from .syncs import WRITING_CALLS
+
+MAX_CALLS_AT_ONE_TIME = 5_000
+GIVE_UP_SECONDS = 0.2
+Aim = Callable[[str, Collection[str], bool], tuple[int, Callable[[str], None]] | None]
+"""`Injector.aim`."""
+
+
+@dataclass
+class _Crash:
+    """A crash that strikes during the current write of a process, or at its end."""
+
+    moment: int
+    inject: Callable[[str], None]
+    files: Contents
+
+
+class DriverObserver(Observer):
+    def __init__(self, loop: HostLoop, folder: Path, aim: Aim) -> None:
+        super().__init__(loop, folder)
+        self._aim = aim
+        self._cores = Cores(self._fail)
+        self._core_of: dict[Program, RaftCore] = {}
+        self._crashes: dict[Program, _Crash] = {}
+        self._log: list[object] = []
+        """The values of the committed entries."""
+        self._commit_times: list[float] = []
+        self._refused: set[str] = set()
+        self._confirmations = 0
+        """The number of calls in which a core has confirmed a read, or committed an entry."""
+        self._open_calls: dict[object, tuple[Program, str, float]] = {}
+        self._latest_calls = 0.0, 0
+        """The time of the latest call of a core, and the number of calls at that time."""
+        self._waits_with_more = 0
+        self._has_called_again = False
+        self._compared: dict[Program, tuple[int, Any]] = {}
+        """The number of applied entries at the last comparison, and the model's state for them."""
+        self._wrap_core()
+
+    def _fail(self, rule: str, text: str) -> NoReturn:
+        self._loop.fail(rule, f"{text}\n  {rule}: {RULES[rule]}")
+
+    # --- the core -----------------------------------------------------------------------------------------------------
+
+    def _wrap_core(self) -> None:
+        create, give, handle = RaftCore.__init__, RaftCore.give, RaftCore.handle
+
+        def created(core: RaftCore, *arguments: Any, **options: Any) -> None:
+            create(core, *arguments, **options)
+            durable = inspect.signature(create).bind(core, *arguments, **options).arguments.get("durable")
+            self._start(core, durable or DurableState())
+
+        def handled(core: RaftCore, inputs: Iterable[Any]) -> Effects:
+            batch = list(inputs)
+            return self._call(core, batch, lambda: handle(core, batch))
+
+        wrappers = {
+            "__init__": created,
+            "handle": handled,
+            "give": lambda core, cause: self._call(core, [cause], lambda: give(core, cause)),
+        }
+        for name, wrapper in wrappers.items():
+            setattr(RaftCore, name, wrapper)
+
+    def _start(self, core: RaftCore, durable: DurableState) -> None:
+        process = self._loop.active
+        if process.is_dead or process.host in self._plan.clients:
+            return
+        if process in self._core_of:
+            self._loop.refuse("creates a second RaftCore", "each host runs one server")
+        self._core_of[process] = core
+        earlier = self._cores.servers.get(process.host)
+        if earlier and core.nonce is not None and core.nonce in earlier.nonces:
+            self._fail("NewNonce", f"{process.host} restarts with the nonce {core.nonce}, which it has used before")
+        self._cores.started(process.host, core, durable, self._loop.now)
+        if len(core.membership.members) == 1:
+            # A lone server may commit an entry in the call that asks to save it.
+            del self._log[core.log.last_index :], self._commit_times[core.log.last_index :]
+
+        # With these limits, a short run needs what a long one would: snapshots for followers, and `has_more`.
+        per_apply = random.Random(f"{self._plan.seed} limits").choice((2, core.config.max_entries_per_apply))
+        core.config = replace(core.config, retained_entries=0, max_entries_per_apply=per_apply)
+
+    def _call(self, core: RaftCore, inputs: list[Any], call: Callable[[], Effects]) -> Effects:
+        process = self._loop.active
+        host = process.host
+        if self._core_of.get(process) is not core or process.is_dead:
+            return call()
+        self._check_time_passes()
+        self._compare_machine(process, core)
+        self._cores.will_call(host)
+        self._strike(process, "right after it has saved")
+        if process.is_dead:
+            return call()
+
+        for cause in inputs:
+            if isinstance(cause, Receipt):
+                self._cores.received(host, cause.message)
+        self._waits_with_more += core.has_more
+        self._has_called_again |= not inputs
+        before = core.current_term, core.voted_for, core.role
+        with _also_observed(core, self._cores.servers[host].tracer.observe):
+            effects = call()
+        self._cores.called(host, effects, self._loop.now)
+
+        self._note_commits(core, effects)
+        self._elections[host] += before != (core.current_term, core.voted_for, core.role)
+        self._note_leader(host, core.current_term if core.role is Role.LEADER else None)
+        if persist := effects.persist:
+            self._changes[host] += 1
+            is_own_snapshot = persist.snapshot and not effects.restore
+            has_ballot = before[:2] != (persist.term, persist.voted_for)
+            parts = persist.entries, has_ballot, is_own_snapshot, effects.restore, persist.truncate_from
+            self._arm(process, [write for write, part in zip(WRITES, parts, strict=True) if part], bool(effects.send))
+        return effects
+
+    def _check_time_passes(self) -> None:
+        """End a busy loop. The event loop's own limit would allow a minute of such calls."""
+        at, calls = self._latest_calls
+        self._latest_calls = self._loop.now, calls + 1 if at == self._loop.now else 1
+        if calls > MAX_CALLS_AT_ONE_TIME:
+            self._loop.refuse("calls its core without end, so time cannot pass", "wait for an input unless `has_more`")
+
+    # --- crashes during writes ----------------------------------------------------------------------------------------
+
+    def _arm(self, process: Program, writes: list[str], has_messages: bool) -> None:
+        if aimed := self._aim(process.host, writes, has_messages):
+            moment, inject = aimed
+            self._crashes[process] = _Crash(moment, inject, Disk(Path(process.folder)).contents())
+            if moment > 0:
+                sys.setprofile(self._watch_files)
+            elif moment == AT_FAILED_SYNC and isinstance(disk := self._loop.disks[process.host], StrictDisk):
+                disk.on_failure = partial(self._note_failed_sync, process)
+
+    def _note_failed_sync(self, process: Program) -> None:
+        """Leave a driver some time to go on by mistake. It loses power sooner if it exits, or calls its core."""
+        process.power_off = partial(self._strike, process, "")
+        self._loop.call_later(GIVE_UP_SECONDS, process.power_off, context=self._loop.kernel.context)
+
+    def _watch_files(self, _frame: object, event: str, function: Any) -> None:
+        """Count the changes of the active host's files, as the profiler of its calls."""
+        process = self._loop.active
+        if event == "c_return" and function.__name__ in WRITING_CALLS and process in self._crashes:
+            crash = self._crashes[process]
+            files = Disk(Path(process.folder)).contents()
+            if crash.moment > 0 and files != crash.files:
+                crash.files = files
+                crash.moment -= 1
+                if not crash.moment:
+                    self._strike(process, "while it saves")
+
+    def sent(self, process: Program) -> None:
+        if process in self._crashes and self._crashes[process].moment == AT_SEND:
+            self._strike(process, "at its first send after the core has asked it to save")
+
+    def _strike(self, process: Program, moment: str) -> None:
+        if crash := self._crashes.pop(process, None):
+            if all(other.is_dead for other in self._crashes):
+                sys.setprofile(None)
+            crash.inject("after an fsync has failed while it saved" if process.power_off else moment)
+
+    # --- state machines -----------------------------------------------------------------------------------------------
+
+    def observe(self, process: Program) -> None:
+        self._finder.find(process)
+        node = self._nodes.get(process)
+        if node is not None and process.has_network and process in self._compared:
+            node.is_observed = True
+            self._observed_hosts.add(process.host)
+
+    def _note_commits(self, core: RaftCore, effects: Effects) -> None:
+        self._confirmations += bool(effects.reads) or core.commit_index > len(self._log)
+        if core.commit_index > len(self._log):
+            values = [entry.value for entry in core.log.slice(len(self._log) + 1, core.commit_index)]
+            self._log += values
+            self._commit_times += [self._loop.now] * len(values)
+            for command in _commands_in(values):
+                self._committed_commands.add(command)
+                self._progress.note_committed_command()
+                self._check_refusal(command)
+
+    def _compare_machine(self, process: Program, core: RaftCore) -> None:
+        if process not in self._nodes:
+            self._finder.find(process)
+        node = self._nodes.get(process)
+        if node is None or node.state is None:
+            return
+        applied, expected = self._compared.get(process, (None, None))
+        if applied != core.last_applied:
+            expected = self._model(node, self._commands_up_to(core.last_applied))
+        try:
+            state = node.state(node.instance)
+        except Exception as error:
+            node.failure = f"`state` fails on {process.host}: {self._loop.describe(error)}"
+            if applied is not None or not isinstance(error, AttributeError):  # The node may still be incomplete.
+                self._loop.refuse(f"has no valid state: {self._loop.describe(error)}")
+            return
+        self._compared[process] = core.last_applied, expected
+        if state != expected:
+            moment = "at its start" if applied is None else f"after the entry {core.last_applied}"
+            title = f"the state machine of {process.host} is wrong {moment}, at {self._loop.now:.2f} s"
+            found, wanted = _from_difference(repr(state), repr(expected))
+            self._fail("ApplyCommitted", f"{title}\n  state: {found}\n  model: {wanted}")
+
+    def _commands_up_to(self, index: int) -> list[bytes]:
+        return [value for value in self._log[:index] if isinstance(value, bytes)]
+
+    def _model(self, node: Node, commands: list[bytes]) -> Any:
+        assert node.model is not None
+        try:
+            return node.model(commands)
+        except Exception as error:
+            self._loop.refuse(f"has commands on which `model` raises {self._loop.describe(error)}")
+
+    def _check_log(self) -> None:
+        """Look for a command that has taken effect twice, and record the mistakes to which the model is blind."""
+        commands = self._commands_up_to(len(self._log))
+        process = next(filter(self.is_serving, self._loop.running.values()))
+        self._loop.switch(process)
+        node = self._nodes[process]
+        right = self._model(node, commands)
+        for command, count in Counter(commands).items():
+            if count > 1 and _commands_in([command]):
+                others = commands[::-1]
+                others.remove(command)
+                if self._model(node, others[::-1]) != right:
+                    self._fail("ProposeOnce", f"{command!r:.100} was proposed once, but is applied {count} times")
+        wrong = {"a command that is applied twice": commands + commands[-1:], "a skipped command": commands[1:]}
+        self._record.unnoticed = {mistake for mistake in wrong if self._model(node, wrong[mistake]) == right}
+
+    # --- answers ------------------------------------------------------------------------------------------------------
+
+    def _may_lead(self, process: Program) -> bool:
+        return self._core_of[process].role is Role.LEADER
+
+    def _has_logged(self, process: Program, command: str) -> bool:
+        return bool(self._committed_commands) or not self._commands_up_to(len(self._log))
+
+    @contextmanager
+    def _awaiting(self, process: Program, request: str) -> Generator[None]:
+        call = object()
+        self._open_calls[call] = process, request, self._loop.now
+        try:
+            yield
+        finally:
+            del self._open_calls[call]
+
+    async def _submit(self, process: Program, command: str) -> bool:
+        try:
+            with self._awaiting(process, command):
+                return await super()._submit(process, command)
+        except Refused:
+            if not process.is_dead:
+                self._refused.add(command)
+                self._check_refusal(command)
+            raise
+
+    def _check_refusal(self, command: str) -> None:
+        if command in self._refused and command in self._committed_commands:
+            self._fail("RefusalIsFinal", f"{command} is committed, although `propose` has raised Refused for it")
+
+    async def _read(self, process: Program, node: Node) -> None:
+        confirmations = self._confirmations
+        with self._awaiting(process, "a read"):
+            has_answered = await self.calls.read(process, node)
+        if has_answered and confirmations == self._confirmations:
+            text = f"{process.host} answers a read at {self._loop.now:.2f} s, which no core has confirmed"
+            self._fail("ConfirmReads", text)
+
+    def _overdue(self, since: float) -> list[tuple[Program, str, float]]:
+        return [
+            (process, request, at)
+            for process, request, at in self._open_calls.values()
+            if at < since and not process.is_dead
+        ]
+
+    # --- the end ------------------------------------------------------------------------------------------------------
+
+    def is_stalled(self, since: float) -> bool:
+        return super().is_stalled(since) or bool(self._overdue(since) or self._lagging(since))
+
+    def _lagging(self, since: float) -> list[RaftCore]:
+        """Return the members that have yet to apply an entry that was committed before the time `since`."""
+        cores = [server.core for server in self._cores.servers.values()]
+        members = max(cores, key=lambda core: core.commit_index).membership.members if cores else ()
+        due = bisect(self._commit_times, since)
+        return [core for core in cores if core.node_id in members and core.last_applied < due]
+
+    def _why_unobserved(self, host: str) -> str | None:
+        process = self._loop.running[host]
+        if process in self._nodes and process not in self._compared:
+            return self._nodes[process].failure or "it has given no input to a RaftCore"
+        return super()._why_unobserved(host)
+
+    def gap(self, calm_at: float, end: float) -> str | None:
+        if gap := super().gap(calm_at, end):
+            return gap
+        for process, request, at in self._overdue(calm_at):
+            self._fail("AnswerEveryRequest", f"{process.host} has never answered {request}, which came at {at:.2f} s")
+        for core in self._lagging(calm_at):
+            behind = f"{core.node_id} has applied only {core.last_applied} of {len(self._log)} entries"
+            self._fail("CatchUp", f"{behind}, even without faults from {calm_at:.2f} s to {end:.4g} s")
+        if self._waits_with_more >= MIN_CHANCES and not self._has_called_again:
+            text = f"`has_more` was true {self._waits_with_more} times, but no call has come without a new input"
+            self._fail("CallAgain", text)
+        self._cores.check_end()
+        self._check_log()
+        return None
+
+    def close(self) -> None:
+        sys.setprofile(None)
+        super().close()
+        lines = self._cores.trace_lines()
+        data = "".join(f"{line}\n" for line in lines).encode()
+        self.digest.update(data)
+        self._trace.write(data)
+        self._record.times = [self._loop.now] * len(lines)
+
+
+@contextmanager
+def _also_observed(core: RaftCore, observe: Callable[..., None]) -> Generator[None]:
+    """Add an observer to a core, whose driver may have a tracer of its own."""
+    own = core.observer
+
+    def both(*step: Any) -> None:
+        observe(*step)
+        if own is not None:
+            own(*step)
+
+    core.observer = both
+    try:
+        yield
+    finally:
+        core.observer = own
+
+
+def _commands_in(values: Iterable[object]) -> list[str]:
+    """Return the commands of the test that some entries contain."""
+    texts = (value.decode("latin-1") for value in values if isinstance(value, bytes))
+    return [command for text in texts for command in re.findall(rf"{COMMAND}\d+", text)]
+
+
+def _from_difference(*texts: str) -> list[str]:
+    """Shorten some texts to the part around their first difference."""
+    shared = next((index for index, pair in enumerate(zip(*texts, strict=False)) if len(set(pair)) > 1), 0)
+    start = max(0, shared - 60)
+    return [f"{'…' * bool(start)}{text[start : start + 160]}" for text in texts]

@@ -1,0 +1,105 @@
+"""Correct stores for the cores: an append-only file for either, and rows in SQLite for each."""
+
+import os
+import pickle
+import sqlite3
+import zlib
+from dataclasses import replace
+
+from comitia.impl import pbft, raft
+from comitia.impl.codec import codec_for
+
+
+class Journal:
+    """Appends each change to a file, with its length and a checksum."""
+
+    def __init__(self, folder, protocol="raft"):
+        self.codec, self.empty = codec_for(protocol), {"raft": raft, "pbft": pbft}[protocol].DurableState()
+        self.file = (folder / "journal").open("a+b")
+
+    def load(self):
+        self.file.seek(0)
+        data, end, durable = self.file.read(), 0, self.empty
+        while record := data[end + 8 : end + 8 + int.from_bytes(data[end : end + 4])]:
+            if zlib.crc32(record).to_bytes(4) != data[end + 4 : end + 8]:
+                break
+            durable = durable.after(self.codec.decode_persist(record))
+            end += 8 + len(record)
+        self.file.truncate(end)
+        os.fsync(self.file)  # of what was loaded
+        return durable
+
+    def save(self, persist):
+        record = self.codec.encode_persist(persist)
+        self.file.write(len(record).to_bytes(4) + zlib.crc32(record).to_bytes(4) + record)
+        self.file.flush()
+        os.fsync(self.file)  # of the record
+
+    def close(self):
+        self.file.close()
+
+
+class Rows:
+    """Named values and numbered rows in SQLite. Each change is one transaction."""
+
+    def __init__(self, folder):
+        self.database = sqlite3.connect(folder / "rows.db", check_same_thread=False)
+        self.database.executescript(
+            "pragma journal_mode = wal; pragma synchronous = full;"
+            "create table if not exists named (name primary key, value);"
+            "create table if not exists numbered (number integer primary key, value)"
+        )
+
+    def put(self, table, key, value):
+        self.database.execute(f"replace into {table} values (?, ?)", (key, pickle.dumps(value)))
+
+    def delete(self, comparison, number):
+        self.database.execute(f"delete from numbered where number {comparison} ?", (number,))
+
+    def table(self, table):
+        return {key: pickle.loads(value) for key, value in self.database.execute(f"select * from {table} order by 1")}
+
+    def close(self):
+        self.database.close()
+
+
+class RaftRows(Rows):
+    def load(self):
+        return raft.DurableState(**self.table("named"), entries=tuple(self.table("numbered").values()))
+
+    def save(self, persist):
+        with self.database:
+            self.put("named", "term", persist.term)
+            self.put("named", "voted_for", persist.voted_for)
+            if persist.admitted_at:
+                self.put("named", "admitted_at", persist.admitted_at)
+            if persist.truncate_from is not None:
+                self.delete(">=", persist.truncate_from)
+            if snapshot := persist.snapshot:
+                self.put("named", "snapshot", replace(snapshot))
+                self.delete("<=", snapshot.index)
+            snapshot = self.table("named").get("snapshot")
+            last = max(self.table("numbered"), default=snapshot.index if snapshot else 0)
+            for index, entry in enumerate(persist.entries, last + 1):
+                self.put("numbered", index, entry)
+
+
+class PbftRows(Rows):
+    def load(self):
+        return pbft.DurableState(**self.table("named"), slots=tuple(self.table("numbered").values()))
+
+    def save(self, persist):
+        with self.database:
+            for name in ("view", "is_active", "last_checkpoint"):
+                self.put("named", name, getattr(persist, name))
+            for slot in persist.slots:
+                self.put("numbered", slot.sequence, slot)
+            if persist.stable:
+                self.put("named", "stable", persist.stable)
+                self.delete("<=", persist.stable.sequence)
+            if persist.stable or persist.state:
+                self.put("named", "state", persist.state)
+            if persist.new_view:
+                self.put("named", "new_view", persist.new_view)
+            if persist.view_change or persist.is_active:
+                self.put("named", "view_change", None if persist.is_active else persist.view_change)

@@ -1,0 +1,111 @@
+"""Runs drivers of `RaftCore` under `Hosts`: the guide's, unchanged and with mistakes, and one of another design."""
+
+import shutil
+import sys
+from dataclasses import replace
+from importlib import import_module
+from pathlib import Path
+
+import comitia
+import pytest
+
+from ...imports import ROOT
+from .driver_mistakes import MISTAKES
+
+pytestmark = pytest.mark.slow
+EXAMPLES = ROOT / "docs/examples"
+HERE = Path(__file__).parent
+
+
+@pytest.fixture
+def hosts_with(monkeypatch):
+    """Yield a function that returns the guide's hosts, for its driver with some texts replaced."""
+
+    def make(*edits, **fields):
+        source = (EXAMPLES / "raft_driver.py").read_text(encoding="utf-8")
+        for right, wrong in edits:
+            assert source.count(right) == 1
+            source = source.replace(right, wrong)
+        Path("raft_driver.py").write_text(source, encoding="utf-8")
+        shutil.copy(EXAMPLES / "test_raft_driver.py", ".")
+        monkeypatch.syspath_prepend(Path.cwd())
+        return replace(import_module("test_raft_driver").hosts, **fields)
+
+    yield make
+    for name in ("raft_driver", "test_raft_driver"):
+        sys.modules.pop(name, None)
+
+
+def udp_hosts(store="Journal", *edit, names="abcd", **fields):
+    shutil.copy(HERE / "stores.py", ".")
+    source = (HERE / "udp_driver.py").read_text(encoding="utf-8")
+    assert not edit or source.count(edit[0]) == 1
+    Path("udp_driver.py").write_text(source.replace(*edit) if edit else source, encoding="utf-8")
+    defaults = {"state": lambda server: server.words, "model": list, "propose": lambda server, text: server.ask(text)}
+    programs = dict.fromkeys(names, f"STORE={store} python udp_driver.py")
+    return comitia.Hosts(programs, node="Server", succeeded=bool, read=lambda server: server.ask(), **defaults | fields)
+
+
+@pytest.mark.full(after=1)
+@pytest.mark.sampled(50)
+@pytest.mark.parametrize("seed", range(1, 51))
+def test_the_guides_driver_passes(hosts_with, seed):
+    report = hosts_with().replay(seed)
+    assert "checked: raft/RaftExtended and the state machines" in report and "use commands that append" not in report
+
+
+@pytest.mark.full
+@pytest.mark.sampled(25)
+@pytest.mark.parametrize("seed", range(1, 26))
+@pytest.mark.parametrize("store", ["Journal", "RaftRows"])
+def test_a_driver_of_another_design_passes(store, seed):
+    assert "× MembersChanged" in udp_hosts(store).replay(seed)
+
+
+@pytest.mark.full(but=["sends before it saves", "reads at the leader without asking"])
+@pytest.mark.parametrize("mistake", MISTAKES)
+def test_a_mistake_breaks_its_rule(hosts_with, mistake):
+    rules, *edits = MISTAKES[mistake]
+    with pytest.raises(comitia.RunFailed) as caught:
+        hosts_with(*edits).check(10)
+    assert caught.value.rule.split()[0] in rules.split()
+
+
+@pytest.mark.full
+@pytest.mark.parametrize(
+    ("right", "wrong", "rule"),
+    [
+        ("secrets.randbits(63)", "7", "NewNonce"),
+        ("answer.set_result(False)", "answer.set_exception(comitia.Refused())", "RefusalIsFinal"),
+        ('name in "abc":', 'name in "abc" or durable.entries:', "PersistState"),
+    ],
+    ids=["one nonce", "refuses undecided writes", "a joiner restarts as a founder"],
+)
+def test_a_mistake_of_the_other_driver_breaks_its_rule(right, wrong, rule):
+    with pytest.raises(comitia.RunFailed) as caught:
+        udp_hosts("Journal", right, wrong).check(10)
+    assert caught.value.rule == rule
+
+
+@pytest.mark.full
+def test_a_test_without_snapshots_is_inconclusive_and_a_blind_model_is_named():
+    fields = {"state": lambda server: server.words[-1:], "model": lambda commands: commands[-1:], "seconds": 4}
+    hosts = udp_hosts("Journal", "snapshot_index + 10", "snapshot_index + 1000", **fields)
+    with pytest.raises(comitia.RunFailed, match="left_out snapshots"):
+        hosts.check(2)
+    assert "applied twice, since `model` returns the same" in replace(hosts, accept=["left_out snapshots"]).check(2)
+
+
+@pytest.mark.parametrize(
+    ("fields", "problem"),
+    [
+        ({"model": 1}, "`model` must be a function"),
+        ({"state": None}, "`state` for its state machine"),
+        ({"propose": None}, "needs `propose` and `succeeded`"),
+        ({"spec": "pbft"}, "no other `spec`"),
+        ({"events": "stdout"}, "does not go with `events`"),
+    ],
+)
+def test_invalid_fields_are_refused(fields, problem):
+    with pytest.raises(comitia.SpecError, match=problem):
+        udp_hosts(**fields)
