@@ -97,7 +97,7 @@ class AppendRequest:
     commit_index: int
     joined_at: int = 0
     incarnations: Incarnations = field(default=None, compare=False, repr=False)
-    was_acknowledged: bool = field(default=False, compare=False, repr=False)
+    was_acknowledged: bool = field(default=False, compare=False, repr=False, metadata={"takes_any_value": True})
 
     @property
     def last_new_index(self) -> int:
@@ -293,7 +293,7 @@ def joined_at_in(request: JoinRequest) -> int | None:
 
 
 def was_acknowledged(request: AppendRequest) -> bool:
-    """Return `was_acknowledged`, which a pickled request may lack."""
+    """Return `was_acknowledged`, which a pickled request may lack. Any value but True means False."""
     return getattr(request, "was_acknowledged", False) is True
 
 

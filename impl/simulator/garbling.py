@@ -57,7 +57,7 @@ class Garbler:
             wrong_key = {self._spoil(key): value[key]}
             return {**value, **random.choice((wrong_value, wrong_key))}
         if is_dataclass(value) and not isinstance(value, type):
-            name = random.choice(fields(value)).name
+            name = random.choice([field.name for field in fields(value) if not field.metadata.get("takes_any_value")])
             try:
                 return replace(value, **{name: self._spoil(getattr(value, name))})
             except TypeError:  # The class checks its own fields, so no decoder could produce such a value.

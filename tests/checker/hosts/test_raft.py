@@ -202,7 +202,7 @@ def test_a_local_read_at_a_leader_is_stale():
 @pytest.mark.parametrize(
     ("read", "message"),
     [
-        (lambda raft: Path("absent").read_text(), r"(?s)`read` never returned a command.*FileNotFoundError"),
+        (lambda raft: asyncio.open_connection("a", 1), r"(?s)`read` never returned a command.*ConnectionRefusedError"),
         (lambda raft: raft.log, r"answers `read` with \[\]"),
     ],
 )
