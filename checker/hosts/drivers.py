@@ -126,7 +126,7 @@ class DriverObserver(Observer):
             if isinstance(cause, Receipt):
                 self._cores.received(host, cause.message)
         self._waits_with_more += core.has_more
-        self._has_called_again |= not inputs
+        self._has_called_again |= core.has_more and not inputs
         before = core.current_term, core.voted_for, core.role
         with _also_observed(core, self._cores.servers[host].tracer.observe):
             effects = call()
@@ -184,9 +184,13 @@ class DriverObserver(Observer):
 
     def _strike(self, process: Program, moment: str) -> None:
         if crash := self._crashes.pop(process, None):
-            if all(other.is_dead for other in self._crashes):
-                sys.setprofile(None)
             crash.inject("after an fsync has failed while it saved" if process.power_off else moment)
+
+    def crashed(self, host: str) -> None:
+        super().crashed(host)
+        self._crashes.pop(self._loop.running[host], None)
+        if not self._crashes:
+            sys.setprofile(None)
 
     # --- state machines -----------------------------------------------------------------------------------------------
 

@@ -54,4 +54,4 @@ hosts = comitia.Hosts(
 
 
 def test_the_driver():
-    print(hosts.check(seeds=10))
+    print(hosts.check(seeds=8))

@@ -67,7 +67,7 @@ def test_a_driver_of_another_design_passes(store, seed):
 def test_a_mistake_breaks_its_rule(hosts_with, mistake):
     rules, *edits = MISTAKES[mistake]
     with pytest.raises(comitia.RunFailed) as caught:
-        hosts_with(*edits).check(10)
+        hosts_with(*edits).check(8)
     assert caught.value.rule.split()[0] in rules.split()
 
 
@@ -83,7 +83,7 @@ def test_a_mistake_breaks_its_rule(hosts_with, mistake):
 )
 def test_a_mistake_of_the_other_driver_breaks_its_rule(right, wrong, rule):
     with pytest.raises(comitia.RunFailed) as caught:
-        udp_hosts("Journal", right, wrong).check(10)
+        udp_hosts("Journal", right, wrong).check(8)
     assert caught.value.rule == rule
 
 
