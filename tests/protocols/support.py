@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 from collections.abc import Iterable
+from functools import cache
 from pathlib import Path
 from typing import Any
 
@@ -23,22 +24,27 @@ TENDERMINT = SPECS / "tendermint" / "Tendermint.tla"
 HOTSTUFF = SPECS / "hotstuff" / "HotStuff.tla"
 
 
+@cache
 def raft_validator() -> Validator:
     return load_validator(RAFT)
 
 
+@cache
 def extended_raft_validator() -> Validator:
     return load_validator(EXTENDED_RAFT)
 
 
+@cache
 def pbft_validator() -> Validator:
     return load_validator(PBFT)
 
 
+@cache
 def tendermint_validator() -> Validator:
     return load_validator(TENDERMINT)
 
 
+@cache
 def hotstuff_validator() -> Validator:
     return load_validator(HOTSTUFF)
 

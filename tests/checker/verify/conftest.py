@@ -1,8 +1,50 @@
-"""Makes the stages of `comitia verify PROTOCOL` small."""
+"""Makes the stages of `comitia verify PROTOCOL` small, and shares the code for the bundled specifications."""
+
+import gc
 
 import pytest
+from comitia.checker.conformance.validation import load_validator
+from comitia.checker.control.interrupts import STOP_REQUESTS
+from comitia.checker.targets.catalog import specs_folder
 from comitia.checker.targets.code_models import StageSizes
-from comitia.checker.verify import hunt, stages
+from comitia.checker.verify import hunt, specification, stages
+from comitia.checker.verify.alone.judge import Judge
+from comitia.checker.verify.simulations import Simulations
+
+
+@pytest.fixture(scope="package")
+def validators():
+    kept = {}
+    yield kept
+    kept.clear()
+    gc.unfreeze()  # Otherwise `frozen_heap` would keep them for the rest of the run.
+
+
+@pytest.fixture(autouse=True)
+def shared_validators(validators, monkeypatch):
+    """Generate the code for a bundled specification once, since that is most of a small stage. Copies get their own."""
+
+    def load_shared(module, mapping=None, *, warn):
+        if not all(path.is_relative_to(specs_folder()) for path in (module, mapping or module)):
+            return load_validator(module, mapping, warn=warn)
+        if (module, mapping) not in validators:
+            validators[module, mapping] = load_validator(module, mapping)
+        return validators[module, mapping]
+
+    def load_for_simulations(self, module, *, load=Simulations._load_validator):
+        return load(self, module) if self._folder.is_copy else load_shared(self._folder.module(module), warn=None)
+
+    def init_judge(self, folder, harness_class, warn=None, *, init=Judge.__init__):
+        init(self, folder, harness_class, warn)
+        if not folder.is_copy:
+            self._validators = validators.setdefault((harness_class.MODULE, self.followed), {})
+
+    monkeypatch.setattr(specification, "load_validator", load_shared)
+    monkeypatch.setattr(Simulations, "_load_validator", load_for_simulations)
+    monkeypatch.setattr(Judge, "__init__", init_judge)
+    yield
+    if STOP_REQUESTS.exit_code is not None:  # The stop may have left a validator half way through generating code.
+        validators.clear()
 
 
 @pytest.fixture
