@@ -5,7 +5,7 @@ from functools import partial
 
 import comitia
 import pytest
-from comitia.checker.verify import hunt
+from comitia.checker.verify import hunt, suffix
 from comitia.impl.epaxos import EPaxosCore
 from comitia.impl.multipaxos import MultiPaxosCore
 from comitia.impl.paxos import Accept, PaxosCore, PaxosLog
@@ -129,12 +129,15 @@ def test_a_hunt_accepts_other_timers_and_early_learning(core):
 
 def test_a_hunt_still_finds_a_delay_without_end(monkeypatch):
     monkeypatch.setattr(hunt, "SHORTENING_STEPS", 0)
+    monkeypatch.setattr(suffix, "SUFFIX_ROUNDS", 50)
 
     class NeverFlushes(Lingers):
         def _flush(self):
             pass
 
-    assert comitia.verify("multipaxos", core=NeverFlushes, search="hunt", max_states=500).verdict == "deadlock"
+    limits = {"search": "hunt", "max_states": 200, "max_depth": 10}
+    assert comitia.verify("multipaxos", core=Lingers, **limits).violated is None
+    assert comitia.verify("multipaxos", core=NeverFlushes, **limits).verdict == "deadlock"
 
 
 @pytest.mark.parametrize(("protocol", "action"), [("paxos", "Make"), ("multipaxos", "Elect"), ("zab", "Establish")])

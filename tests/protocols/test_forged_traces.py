@@ -13,6 +13,7 @@ from comitia.checker.conformance.result import Result, Verdict
 from comitia.checker.conformance.validation import Validator
 from comitia.impl.simulator.raft import simulate
 
+from ..sampling import sample_size
 from .support import numbered, raft_validator, replay
 
 pytestmark = pytest.mark.slow
@@ -51,7 +52,7 @@ class Run:
         return replay(self.validator, numbered(self.header, events))
 
     def sample(self, variants: list[Any]) -> list[Any]:
-        return self.random.sample(variants, min(SAMPLES, len(variants)))
+        return self.random.sample(variants, min(sample_size(SAMPLES), len(variants)))
 
 
 @pytest.fixture(scope="module")

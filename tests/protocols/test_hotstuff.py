@@ -24,6 +24,7 @@ def test_under_every_attack_correct_replicas_agree_progress_and_conform(seeds: r
     assert actions == ACTIONS
 
 
+@pytest.mark.full
 def test_basic_hotstuff_conforms_under_every_attack_too() -> None:
     assert assert_all_conform("basic-hotstuff", range(BASIC_RUNS))[1] == ACTIONS | {"Confirm"}
 

@@ -244,7 +244,7 @@ def test_the_proof_holds_without_the_other_rules(tmp_path):
     assert result.exit_code == 0, result.output
 
 
-@pytest.mark.full(but=["DecideOnQuorum"])
+@pytest.mark.full
 @pytest.mark.protocol("pbft")
 @pytest.mark.parametrize("rule", FORKS)
 def test_the_proof_fails_without_the_rule(tmp_path, rule, monkeypatch):

@@ -254,6 +254,7 @@ def test_a_copy_of_the_mapping_gets_no_unobserved_variables_added(tmp_path: Path
     assert "no event observes `promise`" in result.text
 
 
+@pytest.mark.full
 def test_coverage_counts_the_actions_although_next_is_infinite(tmp_path: Path) -> None:
     judge = Judge("raft/RaftGeneral", covering=True, order="lines")
     actions = play(judge, COMMITTED.rstrip(";"), tmp_path).coverage["RaftGeneral"]["actions"]
@@ -275,6 +276,7 @@ def test_libraft_gives_its_known_results(judge: Judge, tmp_path: Path) -> None:
     assert [one.data["event"]["title"] if one.exit_code else None for one in results] == refused
 
 
+@pytest.mark.full
 def test_a_suggested_waiver_fits_other_nodes_and_roles(judge: Judge, tmp_path: Path) -> None:
     refused = play(judge, OVERTAKEN + '3 appended 2 3 3 "z"', tmp_path)
     (waiver,) = re.findall(r"NoEntryOfLaterTerm = \{.*", refused.text)

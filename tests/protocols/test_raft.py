@@ -98,9 +98,7 @@ def test_a_lease_lasts_while_all_clocks_stand_still() -> None:
     assert "ReadByLease" in actions
 
 
-@pytest.mark.full(
-    but=["OneVotePerTerm", "TermBeforeLength", "RefuseStaleLeader", "IgnoreStaleRejection", "CommitMonotone"]
-)
+@pytest.mark.full(but=["OneVotePerTerm", "IgnoreStaleRejection", "CommitMonotone"])
 @pytest.mark.parametrize("bug", FOUND_IN_RUNS, ids=[bug.guard for bug in FOUND_IN_RUNS])
 def test_a_missing_guard_is_found(bug: SeededBug) -> None:
     assert bug.scenario is not None

@@ -98,42 +98,31 @@ def edit(path, old, new):
     path.write_text(path.read_text().replace(old, new))
 
 
-@pytest.mark.parametrize("library", ["hashicorp-raft"])
-def test_a_short_job_passes(package):
-    """Keep the whole job out of the gate: its runs do not repeat, and the library's bugs have rare forms."""
-    (package / "required.txt").write_text("LeaderChanged\nSnapshotInstalled\nVotersChanged\n")
-    code, output = check(package, "-runs=10")
-    assert_conformance(code, output)
-    assert "10 traces: 10 conform" in output, output
-
-
 @pytest.mark.full(but=["etcd-raft"])
 @pytest.mark.parametrize("library", LIBRARIES)
 def test_the_job_passes_as_it_is(library, package):
+    """Keep HashiCorp's job out of the gate: its runs do not repeat, and the library's bugs have rare forms."""
     code, output = check(package)
     assert_conformance(code, output)
     assert code == 0 or library == "hashicorp-raft", output
 
 
 @pytest.mark.parametrize("library", ["hashicorp-raft"])
-@pytest.mark.parametrize(
-    ("test", "events"),
-    [
-        ("TestLateBackup", [("snapshot_installed", "confirming"), ("snapshot_installed", "late")]),
-        ("TestStart", [("snapshot_installed", "n1"), ("loaded", "n1")]),
-        ("TestCampaignBeforeAnswer", [("snapshot_installed", "n1"), ("loaded", "n1"), ("campaigned", "n1")]),
-    ],
-    ids=["late-backup", "start", "campaign-before-answer"],
-)
-def test_an_installed_snapshot_is_logged_before_its_effects(package, test, events):
+def test_an_installed_snapshot_is_logged_before_its_effects(package):
     """Otherwise an effect precedes the event that a waiver excuses. Few runs reach these orders."""
+    orders = {
+        "TestLateBackup": [("snapshot_installed", "confirming"), ("snapshot_installed", "late")],
+        "TestStart": [("snapshot_installed", "n1"), ("loaded", "n1")],
+        "TestCampaignBeforeAnswer": [("snapshot_installed", "n1"), ("loaded", "n1"), ("campaigned", "n1")],
+    }
     (package / "orders_test.go").write_text(RARE_ORDERS)
-    command, settings = ["go", "test", "-run", f"^{test}$"], os.environ | environment()
-    done = subprocess.run(command, cwd=package, env=settings, capture_output=True, text=True, check=False)
-    assert done.returncode == 0, done.stdout + done.stderr
-    assert re.findall(r'"event":"(\w+)".*"node":"(\w+)"', done.stdout) == events
+    subprocess.run(["go", "test", "-c", "-o", "orders"], cwd=package, env=os.environ | environment(), check=True)
+    for test, events in orders.items():
+        output = subprocess.check_output([package / "orders", f"-test.run=^{test}$"], cwd=package, text=True)
+        assert re.findall(r'"event":"(\w+)".*"node":"(\w+)"', output) == events, test
 
 
+@pytest.mark.full(but=["etcd-raft"])
 @pytest.mark.parametrize("library", LIBRARIES)
 def test_the_job_names_a_bug_of_the_library(library, package, tmp_path):
     file, old, new, rule = LIBRARY_BUGS[library]
@@ -144,7 +133,7 @@ def test_the_job_names_a_bug_of_the_library(library, package, tmp_path):
     assert code == 1 and f"  {rule}, in " in output, output
 
 
-@pytest.mark.full(but=["etcd-raft"])
+@pytest.mark.full
 @pytest.mark.parametrize("library", LIBRARIES)
 def test_the_job_finds_a_restore_that_keeps_old_keys(library, package):
     edit(package / "system_test.go", "\ts.values = map[string]string{}\n", "")

@@ -12,7 +12,7 @@ from .services import assert_campaign_passes
 pytestmark = pytest.mark.slow
 
 
-@pytest.mark.full(but=["multipaxos"])
+@pytest.mark.full
 @pytest.mark.parametrize("name", REGISTERED)
 def test_runs_pass_the_oracles_and_conform(name: str, request: pytest.FixtureRequest) -> None:
     runs = 50 if request.config.getoption("--all-cases") else 10

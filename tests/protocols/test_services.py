@@ -68,7 +68,7 @@ def test_members_are_killed_while_another_attacks(tmp_path, request):
         merge_and_validate(processes, protocol, faulty=["n4"])
 
 
-@pytest.mark.full(but=["raft-namespaces-partitions"])
+@pytest.mark.full
 @pytest.mark.skipif(sys.platform != "linux", reason="needs Linux")
 @pytest.mark.parametrize(
     ("protocol", "faults", "network"),

@@ -156,6 +156,7 @@ def test_an_edited_rule_is_noticed(file, definition, old, new, tmp_path, stops_a
     assert comitia.check(module.parent, workers=FAILING_WORKERS).verdict in ("invariant", "assumption")
 
 
+@pytest.mark.full
 def test_a_tentative_reply_of_pbft_violates_a_safety_property(tmp_path):
     copy = tmp_path / "pbft"
     shutil.copytree(specs_folder() / "pbft", copy, copy_function=shutil.copyfile)

@@ -131,6 +131,7 @@ def test_an_error_in_the_original_is_reported_and_is_no_finding(compiler):
     assert "some steps were not compared: the original cannot be evaluated" in output
 
 
+@pytest.mark.full
 def test_a_lemma_is_shown_at_once_and_harm_has_the_names_of_the_protocol(compiler, monkeypatch):
     monkeypatch.setattr("comitia.checker.report.progress._is_same_file", lambda *streams: True)
     edit("Tank.tla", "level < 3", r"level < 3 \/ turns = 4")
@@ -311,6 +312,7 @@ def test_only_the_edited_action_is_proved(compiler, options):
     assert "the step of Fill holds, which proves only NoSpill" in output
 
 
+@pytest.mark.full(but=["any-size"])
 @BOTH_PROVERS
 def test_a_failed_proof_is_a_doubt(compiler, options):
     add_proof(options)
@@ -343,6 +345,7 @@ def test_a_proof_that_claims_something_else_replaces_no_hunt(compiler):
     assert report["comparison"]["proofs"] == {}
 
 
+@pytest.mark.full(but=["any-size"])
 @BOTH_PROVERS
 def test_a_proof_does_not_cover_what_the_walks_do_not_reach(compiler, options):
     add_proof(options)
@@ -362,6 +365,7 @@ def test_a_proof_for_any_size_covers_a_stricter_rule(compiler, options, exit_cod
     assert (exercises(report), proved_actions(report)) == ({"MayFill": "narrows"}, ["Fill"])
 
 
+@pytest.mark.full(but=["any-size"])
 @BOTH_PROVERS
 def test_nothing_is_proved_of_an_edit_that_no_action_of_the_proof_uses(compiler, options):
     add_proof(options)

@@ -48,6 +48,7 @@ def test_a_copy_that_stops_fails(compiler, kind, exit_code, headline):
     assert "differs from tank: MayFill" in output
 
 
+@pytest.mark.full(but=["nowhere", "beside-a-tested-one"])
 @pytest.mark.parametrize(
     ("guard", "untested"),
     [
@@ -91,6 +92,7 @@ def test_a_model_that_cannot_decide_is_a_doubt(compiler, monkeypatch):
     assert "progress is not tested" not in check()[0]
 
 
+@pytest.mark.full(but=["blocks"])
 @pytest.mark.parametrize(
     ("guard", "exit_code"), [("turns < 3", 13), (r"(turns # 2 \/ MaxTurn = 2)", 0)], ids=["blocks", "delays"]
 )

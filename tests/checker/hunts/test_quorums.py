@@ -72,6 +72,7 @@ def test_the_flexible_quorums_of_pbft_are_settled(tmp_path):
     assert (len(report.settled), report.unchanged) == (2, {1, 4, 7})
 
 
+@pytest.mark.full
 def test_a_hunt_takes_the_first_size_at_which_quorums_do_not_meet(tmp_path, compiler):
     result = comitia.check(edited(tmp_path, "zab/Zab.tla", (COMMIT, FOUR_COMMIT)), workers=1)
     assert result.violated == "LeaderCompleteness"

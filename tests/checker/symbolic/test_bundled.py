@@ -124,7 +124,6 @@ def test_a_bundled_proof_succeeds(proof: CatalogProof) -> None:
         "hotstuff/core-agreement-hotstuff/core-without-parent-certified",
         "hotstuff/core-agreement-hotstuff/core-without-vote-once",
         "hotstuff/core-agreement-hotstuff/core-without-stay-in-view",
-        "paxos/agreement-any-size-paxos/without-count-votes-of-ballot",
     ]
 )
 @pytest.mark.protocol

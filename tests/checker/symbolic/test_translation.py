@@ -132,12 +132,22 @@ def written(folder, claim, is_sampled):
     return folder / "Claim.tla"
 
 
-@pytest.mark.parametrize("claim", SIZES + LIBRARY + RECURSION)
-def test_only_the_true_version_is_proved(tmp_path, claim):
+def versions(claim):
     for group, is_true in ((r"\1", True), (r"\2", False)):
-        version = re.sub(r"«(.*?)\|(.*?)»", group, claim)
+        yield re.sub(r"«(.*?)\|(.*?)»", group, claim), is_true
+
+
+@pytest.mark.full
+@pytest.mark.parametrize("claim", SIZES + LIBRARY + RECURSION)
+def test_the_interpreter_confirms_which_version_is_true(tmp_path, claim):
+    for version, is_true in versions(claim):
         result = comitia.check(written(tmp_path, version, True), engine="interpreted", accept=["untested Claim"])
         assert bool(result) == is_true, version
+
+
+@pytest.mark.parametrize("claim", SIZES + LIBRARY + RECURSION)
+def test_only_the_true_version_is_proved(tmp_path, claim):
+    for version, is_true in versions(claim):
         assert is_proved(written(tmp_path, version, False), RESOURCES[is_true]) == is_true, version
 
 
@@ -257,7 +267,7 @@ Inv == TypeOK /\ Earned /\ Cardinality(leaders) <= 1
 ===="""
 
 
-@pytest.mark.full(but=[">-True"])
+@pytest.mark.full
 @pytest.mark.parametrize(("relation", "is_true"), [(">", True), (">=", False)])
 def test_byzantine_quorums_of_numbered_nodes_intersect(tmp_path, relation, is_true):
     module, config = tmp_path / "Numbered.tla", "CONSTANTS N = 3 Faulty = {1} INIT Init NEXT Next INVARIANT Inv"

@@ -70,6 +70,7 @@ def test_an_extension_passes_all_stages(extension, write):
     assert "General judges it" in result.report
 
 
+@pytest.mark.full(but=["pre-vote"])
 @pytest.mark.parametrize("extension", ["pre-vote", "prepared-proof"])
 def test_an_extension_passes_a_sample_of_the_stages(extension, write, shrink):
     shrink(alone_runs=10, random_seeds=2, hunt_steps=300)
@@ -84,14 +85,7 @@ def test_a_bug_in_an_extension_is_found(extension, write):
     assert result.stages[-1]["outcome"] == "finding" and result.verdict != "assert"
 
 
-@pytest.mark.full(
-    but=[
-        "follower-commits-unchecked-entries",
-        "old-acknowledgements-count",
-        "a-refused-candidate-delays-the-election",
-        "a-response-never-raises-the-term",
-    ]
-)
+@pytest.mark.full(but=["follower-commits-unchecked-entries", "a-refused-candidate-delays-the-election"])
 @pytest.mark.parametrize("bug", RAFT_EDITS)
 def test_pre_vote_hides_no_bug_in_the_rest_of_raft(bug, write):
     result = comitia.verify("raft", core=write("pre-vote", *RAFT_EDITS[bug]))
@@ -153,6 +147,7 @@ def test_a_pre_vote_that_never_ends_is_a_stall(write, shrink):
     assert comitia.verify("raft", core=write("pre-vote", bug)).verdict == "deadlock"
 
 
+@pytest.mark.full(but=["pre-vote"])
 @pytest.mark.parametrize("extension", STALLS)
 def test_a_majority_that_cannot_recover_is_a_stall(extension, write, shrink, tmp_path):
     shrink(recovery_seeds=200)

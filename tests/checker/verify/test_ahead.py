@@ -52,6 +52,7 @@ def test_children_give_the_report_of_one_process(shrink, here, monkeypatch):
     assert together == report_of("raft", 1, type("Same", (RaftCore,), {}))
 
 
+@pytest.mark.full
 def test_a_child_reports_the_coverage_of_the_default_model(shrink, here, monkeypatch):
     shrink(model_states=600)
     plan = stages.Stages._plan

@@ -97,6 +97,7 @@ def test_a_bundled_core_copes(protocol):
         assert not SIMULATORS[protocol].run(0, mix).findings
 
 
+@pytest.mark.full
 @pytest.mark.parametrize("name", CHANGES)
 def test_a_safe_change_copes(name, tmp_path):
     protocol, change = CHANGES[name]

@@ -5,6 +5,7 @@ from dataclasses import replace
 import comitia
 import pytest
 from comitia.checker.targets.protocol_folders import bundled_folder
+from comitia.checker.verify import hunt, suffix
 from comitia.checker.verify.alone import shrinking
 from comitia.checker.verify.alone.pbft.harness import PbftHarness
 from comitia.checker.verify.alone.runs import draw_run
@@ -173,10 +174,15 @@ class NeverCommits(TendermintCore):
         return False
 
 
-def test_a_quorum_rule_that_nothing_satisfies_is_a_stall():
+def test_a_quorum_rule_that_nothing_satisfies_is_a_stall(monkeypatch):
     with pytest.raises(OracleViolation, match="progress"):
         SIMULATORS["tendermint"].run(2, make_core=NeverCommits, judge="without budgets")
-    assert comitia.verify("tendermint", core=NeverCommits, search="hunt", max_states=100).verdict == "deadlock"
+
+    monkeypatch.setattr(hunt, "SHORTENING_STEPS", 0)
+    monkeypatch.setattr(suffix, "SUFFIX_ROUNDS", 50)
+    limits = {"search": "hunt", "max_states": 100, "max_depth": 10}
+    assert comitia.verify("tendermint", **limits).violated is None
+    assert comitia.verify("tendermint", core=NeverCommits, **limits).verdict == "deadlock"
 
 
 class ProposesWithStatus(PbftCore):

@@ -16,17 +16,7 @@ def verify(name, folder):
 
 
 @pytest.mark.full(
-    but=[
-        "epaxos-BatchClock",
-        "hotstuff-ExponentialPacemaker",
-        "hotstuff-TwoChain",
-        "multipaxos-FollowerCountsVotes",
-        "paxos-TwoPromises",
-        "pbft-ForwardsBeforeSuspecting",
-        "raft-GivesUpLostElections",
-        "tendermint-GossipsVotes",
-        "zab-HalfCommits",
-    ]
+    but=["hotstuff-TwoChain", "multipaxos-FollowerCountsVotes", "tendermint-GossipsVotes", "zab-HalfCommits"]
 )
 @pytest.mark.parametrize("name", CHANGES)
 def test_a_safe_change_passes_a_sample_of_the_stages(name, shrink, tmp_path):

@@ -130,7 +130,7 @@ def test_a_core_with_endless_states_passes_and_names_the_incomplete_model(shrink
 
 
 def test_a_lack_of_memory_does_not_excuse_a_changed_core(shrink, monkeypatch):
-    shrink(model_states=70)
+    shrink(model_states=40)
     monkeypatch.setattr("comitia.checker.verify.verification.MEMORY_SHARE", 0)
     result = comitia.verify("pbft", core=Counting)
     assert result.verdict == "incomplete" and "does not fit" not in result.report
@@ -201,6 +201,7 @@ def test_the_runs_alone_are_the_same_in_two_stages(shrink, monkeypatch):
     assert (split.exercised, split.generated) == (at_once.exercised, at_once.generated)
 
 
+@pytest.mark.full
 def test_each_finished_stage_is_shown(shrink, monkeypatch):
     shrink(model_states=600, random_seeds=1)
     monkeypatch.setattr(progress, "LOG_SECONDS", 0)
@@ -252,13 +253,7 @@ def test_the_simulator_notices_a_needless_view_change(bug):
             simulate_pbft(seed, "rotation")
 
 
-@pytest.mark.full(
-    but=[
-        "pbft-commit-quorum-is-always-2f-plus-1",
-        "pbft-entering-a-view-drops-certificates",
-        "pbft-new-view-may-hold-other-views",
-    ]
-)
+@pytest.mark.full(but=["pbft-commit-quorum-is-always-2f-plus-1"])
 @pytest.mark.protocol
 @pytest.mark.parametrize("bug", [bug for bug in HELD_OUT if not bug.startswith("raft-")])
 def test_a_held_out_bug_is_found(bug):

@@ -93,7 +93,7 @@ def first_line(result):
     return result.report.partition("\n")[0]
 
 
-@pytest.mark.full(only=["raft", "epaxos", "tendermint", "hotstuff"])
+@pytest.mark.full(but=["multipaxos-hidden", "pbft"])
 @pytest.mark.parametrize("name", LARGE_QUORUMS)
 def test_a_large_quorum_is_a_doubt(name):
     result = comitia.verify(name.partition("-")[0], core=LARGE_QUORUMS[name])
@@ -116,7 +116,7 @@ def test_a_bundled_core_is_not_reported(protocol):
     assert result.stages[0]["summary"].startswith(("17 simulated runs", "25 simulated runs"))
 
 
-@pytest.mark.full(but=["tendermint-SkipsNeedlessTimeout"])
+@pytest.mark.full
 @pytest.mark.parametrize("name", CHANGES)
 def test_a_safe_change_is_reported_only_if_it_needs_more_servers(name, tmp_path):
     protocol, change = CHANGES[name]
