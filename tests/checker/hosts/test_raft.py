@@ -203,8 +203,10 @@ def test_a_local_read_at_a_leader_is_stale():
     ("read", "message"),
     [
         (lambda raft: asyncio.open_connection("a", 1), r"(?s)`read` never returned a command.*ConnectionRefusedError"),
+        (lambda raft: Path("absent").read_text(), "`read` has raised FileNotFoundError"),
         (lambda raft: raft.log, r"answers `read` with \[\]"),
     ],
+    ids=["outage", "missing file", "log"],
 )
 def test_a_read_must_return_a_command(read, message):
     with pytest.raises(comitia.SpecError, match="`read` needs `succeeded`"):
