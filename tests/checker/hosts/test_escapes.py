@@ -81,6 +81,7 @@ def hosts_of(line, port=1):
     )
 
 
+@pytest.mark.full(only=["while True: await asyncio.sleep(0)"])
 @pytest.mark.parametrize("line", ESCAPES)
 def test_an_escape_is_refused(line):
     with socket.create_server(("127.0.0.1", 0)) as listener:

@@ -281,7 +281,7 @@ def test_an_assertion_that_ends_a_task_fails_the_run(start, has_failed):
         assert hosts.check(1).startswith("no error found")
         return
     with pytest.raises(comitia.RunFailed, match=r"of a has failed .* out of balance at counter.py:") as raised:
-        hosts.check(1)
+        hosts.replay(1)
     assert raised.value.rule == "assertion failed"
 
 

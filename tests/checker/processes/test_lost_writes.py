@@ -17,6 +17,7 @@ from comitia.checker.processes.keys import Keys, Purpose
 from comitia.checker.processes.monitor import Monitor
 
 from ...campaigns.lost_writes import store_with, waiting_call
+from ...sampling import sample_size
 from .faulty_store import BUGS
 from .support import STORE, call, command, failure_of
 
@@ -245,7 +246,8 @@ def random_history(draw, functions, path):
 def test_the_monitor_invents_no_violation_and_misses_none_without_cas(functions):
     checker, draw, path = HistoryChecker("kv"), random.Random(0), Path("history.jsonl")
     verdicts = {
-        (random_history(draw, functions, path), checker.check(path).verdict == "not linearizable") for _ in range(150)
+        (random_history(draw, functions, path), checker.check(path).verdict == "not linearizable")
+        for _ in range(sample_size(150))
     }
     allowed_misses = {(False, True)} if "cas" in functions else set()
     assert verdicts - allowed_misses == {(True, True), (False, False)}

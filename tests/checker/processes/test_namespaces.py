@@ -88,6 +88,7 @@ def test_a_correct_store_passes_all_faults_from_a_thread_with_closures():
     assert len(hosts) == 3
 
 
+@pytest.mark.full
 @in_private_network
 def test_a_lost_write_is_found():
     forgetful = partial(command, variant="forgetful")
@@ -169,6 +170,7 @@ def ask_first_node(node, *request):
     return call(node.cluster[0], *request)
 
 
+@pytest.mark.full(but=["partition"])
 @pytest.mark.parametrize("kind", ["partition", "one-way-partition"])
 @in_private_network
 def test_partitions_that_drop_nothing_fail(kind, set_schedule):

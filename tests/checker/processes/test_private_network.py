@@ -90,6 +90,7 @@ def test_any_thread_reaches_the_nodes_without_root():
     assert "3 passed" in ended.stdout, ended.stdout + ended.stderr
 
 
+@pytest.mark.full
 def test_the_workers_of_xdist_share_the_network_but_no_addresses():
     require_namespaces()
     Path("conftest.py").write_text(
@@ -138,6 +139,7 @@ except comitia.SpecError as error:
     assert message in output and os.readlink("/proc/self/ns/net") in output
 
 
+@pytest.mark.full
 def test_the_threads_of_numpy_do_not_keep_a_script_outside():
     script = "from comitia import *; import numpy; enter_private_network(); a = numpy.ones((300, 300))"
     ended = run_script(f"{script}; print((a @ a)[0, 0])")

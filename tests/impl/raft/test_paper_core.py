@@ -40,7 +40,7 @@ def ticks_until_it_sends(core):
     return next(ticks for ticks in range(1, 100) if core.tick().send)
 
 
-@pytest.mark.slow
+@pytest.mark.full(but=["default", "lossy", "elections"])
 @pytest.mark.parametrize("mix", MIXES)
 def test_its_runs_conform(mix):
     run = simulate(0, mix, make_core=PaperRaft)

@@ -141,7 +141,7 @@ def test_a_member_is_replaced_under_load_and_no_write_is_lost(tmp_path, protocol
     run(main)
 
 
-@pytest.mark.full(but=["raft", "pbft", "epaxos", "multipaxos"])
+@pytest.mark.full(but=["raft", "pbft", "epaxos"])
 @pytest.mark.parametrize("protocol", PROTOCOLS)
 def test_one_folder_recovers_a_cluster_and_the_old_members_are_fenced(tmp_path, protocol):
     async def main():

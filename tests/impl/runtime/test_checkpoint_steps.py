@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import os
 from concurrent.futures import ThreadPoolExecutor
 from random import Random
 from unittest import mock
@@ -138,10 +137,7 @@ def test_a_whole_checkpoint_supersedes_the_log_and_a_checkpoint_under_way():
 
 
 @pytest.mark.parametrize("place", ["background checkpoint", "whole checkpoint", "record"])
-def test_the_file_of_a_large_state_exists_before_the_storage_gets_its_reference(tmp_path, monkeypatch, place):
-    for name in ("fsync", "fdatasync"):
-        monkeypatch.setattr(os, name, lambda descriptor: None, raising=False)
-
+def test_the_file_of_a_large_state_exists_before_the_storage_gets_its_reference(tmp_path, place):
     async def main():
         steps = Steps(folder=tmp_path)
         files = steps.files

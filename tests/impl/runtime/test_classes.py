@@ -262,7 +262,7 @@ def test_members_with_different_first_states_refuse_each_other(tmp_path, caplog)
     run(main)
 
 
-@pytest.mark.full(but=["pbft", "epaxos"])
+@pytest.mark.full(but=["pbft"])
 @pytest.mark.parametrize("protocol", PROTOCOLS)
 def test_a_backup_has_the_index_and_the_store_beside_the_class(tmp_path, protocol):
     async def main():

@@ -15,7 +15,7 @@ from .crashes import SHARED_KEYS, run_crashes
 pytestmark = pytest.mark.slow
 
 
-@pytest.mark.full(but=["raft-3"])
+@pytest.mark.full
 @pytest.mark.parametrize(("protocol", "members"), [("raft", 3), ("pbft", 4)])
 def test_members_are_killed_under_load(tmp_path, request, protocol, members):
     rounds = request.config.getoption("--crashes")

@@ -570,7 +570,7 @@ class Numbered(Till):
         self.paid.append(next(NUMBERS))
 
 
-@pytest.mark.full(but=["raft", "pbft", "paxos"])
+@pytest.mark.full(but=["raft", "pbft"])
 @pytest.mark.parametrize("protocol", PROTOCOLS)
 def test_a_counter_in_a_module_outlasts_stops_and_crashes(tmp_path, monkeypatch, protocol):
     async def main():

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import os
 import shutil
 from contextlib import closing, contextmanager
 
@@ -16,12 +15,6 @@ from comitia.impl.runtime.storage.metadata import Metadata, Origin, note_machine
 pytestmark = pytest.mark.slow
 
 ORIGIN = Origin({"n1": "a:1", "n2": "b:1"})
-
-
-@pytest.fixture(autouse=True)
-def no_waiting_for_the_disk(monkeypatch):
-    for name in ("fsync", "fdatasync"):
-        monkeypatch.setattr(os, name, lambda descriptor: None, raising=False)
 
 
 def test_a_history_contains_what_was_seen_of_it_and_an_older_copy_does_not():

@@ -84,6 +84,9 @@ def test_a_burst_of_calls_does_not_read_the_file_for_each(tmp_path, monkeypatch)
     run(main)
 
 
+@pytest.mark.full(
+    but=["replacement-zab", "replacement-pbft", "restore-zab", "empty successor-zab", "revocation-zab", "restore-pbft"]
+)
 @pytest.mark.parametrize("protocol", ["zab", "pbft"])
 @pytest.mark.parametrize("event", ["replacement", "restore", "empty successor", "revocation"])
 def test_a_locked_program_runs_only_while_its_lease_holds(tmp_path, monkeypatch, protocol, event):

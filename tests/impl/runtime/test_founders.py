@@ -13,6 +13,7 @@ def awaited(cluster):
     return {name: replica.status().get("waits_for", []) for name, replica in cluster.replicas.items()}
 
 
+@pytest.mark.full(but=["raft"])
 @pytest.mark.parametrize("protocol", ["raft", "pbft"])
 def test_a_quorum_of_emptied_folders_serves_nothing(tmp_path, protocol):
     async def main():

@@ -14,7 +14,7 @@ from comitia.impl.runtime.keyvalue import KeyValueStore
 from comitia.impl.runtime.processes import free_addresses
 
 from .deployment import PATIENCE_SECONDS, Deployment, deployed
-from .sites import LAST_RELEASE, MAIN, RELEASE_0_9, unpack_release
+from .sites import LAST_RELEASE, MAIN, RELEASE_0_9
 from .support import Counter, run
 
 pytestmark = pytest.mark.slow
@@ -82,6 +82,7 @@ async def exported(cluster, state):
     cluster.edit(cluster="moved", initial_state=state.name)
 
 
+@pytest.mark.full(but=["raft-1-in_backup", "pbft-1-after_backup", "zab-1-recovered", "raft-1-exported"])
 @pytest.mark.parametrize(
     ("protocol", "size", "lose"),
     [
@@ -245,8 +246,10 @@ asyncio.run(main())
 @pytest.mark.parametrize(
     ("release", "beginning"), [(RELEASE_0_9, "restore"), (LAST_RELEASE, "restore"), (LAST_RELEASE, "export")]
 )
-def test_a_cluster_that_an_earlier_release_has_begun_replays_its_log_as_before(tmp_path, release, beginning):
-    prelude = unpack_release(release, tmp_path / "released")
+def test_a_cluster_that_an_earlier_release_has_begun_replays_its_log_as_before(
+    tmp_path, prelude_of, release, beginning
+):
+    prelude = prelude_of(release)
 
     async def main():
         cluster = Deployment(tmp_path, "raft", size=1, machine=KeyValueStore)

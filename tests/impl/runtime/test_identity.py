@@ -24,6 +24,7 @@ def mount(cluster, *names):
         (cluster.folder / f"{name}.unmounted").rename(cluster.folder / name)
 
 
+@pytest.mark.full(but=["raft-1", "raft-3", "pbft-4"])
 @pytest.mark.parametrize(("protocol", "size"), [("raft", 1), ("raft", 3), ("epaxos", 3), ("pbft", 4)])
 def test_a_client_does_not_follow_a_cluster_that_has_lost_all_folders(tmp_path, protocol, size):
     async def main():
@@ -68,6 +69,7 @@ def test_a_connection_from_before_the_new_cluster_was_founded_carries_no_command
     run(main)
 
 
+@pytest.mark.full(but=["raft"])
 @pytest.mark.parametrize("protocol", ["raft", "pbft"])
 def test_emptied_folders_that_wait_for_a_founder_are_no_other_cluster(tmp_path, protocol):
     async def main():

@@ -86,6 +86,7 @@ class Shop:
             return set(store.keys())
 
 
+@pytest.mark.full
 def test_a_cluster_is_deployed_changed_restored_and_recovered(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     shop = Shop(tmp_path)

@@ -10,6 +10,7 @@ import subprocess
 import sys
 import tempfile
 from functools import partial
+from importlib.util import cache_from_source
 from pathlib import Path
 
 import pytest
@@ -18,7 +19,7 @@ from comitia.impl.runtime.errors import NotReproduced
 from comitia.impl.runtime.snapshots.files import LARGE_STATE_BYTES
 
 from .deployment import PATIENCE_SECONDS, Deployment, deployed
-from .sites import MAIN, RELEASE_0_9, unpack_release
+from .sites import MAIN, RELEASE_0_9
 from .support import run, until
 
 pytestmark = pytest.mark.slow
@@ -271,7 +272,14 @@ def test_a_replay_that_gives_the_saved_bytes_loads_only_the_first_state(tmp_path
     run(main)
 
 
-@pytest.mark.full(only=["raft-Jobs-JOBS_STAMP", "multipaxos-Jobs-JOBS_STAMP", "paxos-Jobs-JOBS_STAMP"])
+@pytest.mark.full(
+    but=[
+        "epaxos-Jobs-JOBS_STAMP",
+        "tendermint-Jobs-JOBS_STAMP",
+        "raft-DigestedAdding-JOBS_UNIT",
+        "zab-DigestedAdding-JOBS_STAMP",
+    ]
+)
 @pytest.mark.parametrize(
     ("protocol", "machine", "setting"),
     [
@@ -479,8 +487,10 @@ class Node:
 
     def start(self, source, prelude="pass"):
         (self.folder / "orders.py").write_text(source)
+        # Python would take an edit of the same size within the same second for none.
+        Path(cache_from_source(self.folder / "orders.py")).unlink(missing_ok=True)
         words = "node", "n1", "--cluster", "cluster.json", "--machine", "orders:Orders", "--log-megabytes", "1"
-        line = [sys.executable, "-B", "-c", f"{prelude}; {MAIN}", *words]
+        line = [sys.executable, "-c", f"{prelude}; {MAIN}", *words]
         return subprocess.Popen(line, cwd=self.folder, stderr=subprocess.PIPE, text=True)
 
     def serve(self, source, orders, prelude="pass", awaited="*", later=()):
@@ -521,8 +531,8 @@ class Node:
 
 
 @pytest.fixture(scope="module")
-def released(tmp_path_factory):
-    return unpack_release(RELEASE_0_9, tmp_path_factory.mktemp("released"))
+def released(prelude_of):
+    return prelude_of(RELEASE_0_9)
 
 
 @pytest.mark.full(but=["sorted-released"])

@@ -100,6 +100,7 @@ def test_a_member_that_runs_out_of_memory_stops():
         sessions.apply(2, envelope(1, 1, 0, b"1"))
 
 
+@pytest.mark.full(but=["raft-<lambda>", "tendermint-<lambda>"])
 @pytest.mark.parametrize(
     ("protocol", "save"),
     [("raft", lambda self: "text"), ("multipaxos", lambda self: None), ("tendermint", lambda self: 1 / 0)],

@@ -131,6 +131,7 @@ def test_a_node_refuses_to_start_with_the_certificate_of_another(tmp_path):
     run(main)
 
 
+@pytest.mark.full
 def test_a_node_that_has_missed_the_return_of_a_member_names_the_cure(tmp_path, caplog):
     async def main():
         cluster = Deployment(tmp_path, "raft", size=4)

@@ -11,18 +11,18 @@ import pytest
 from comitia.impl.runtime import open_client
 
 from .deployment import PATIENCE_SECONDS
-from .sites import LAST_RELEASE, MAIN, Site, unpack_release
+from .sites import LAST_RELEASE, MAIN, Site
 from .support import run
 
 pytestmark = pytest.mark.slow
 
 
 @pytest.fixture(scope="module")
-def released(tmp_path_factory):
-    return sys.executable, "-c", f"{unpack_release(LAST_RELEASE, tmp_path_factory.mktemp('released'))}; {MAIN}"
+def released(prelude_of):
+    return sys.executable, "-c", f"{prelude_of(LAST_RELEASE)}; {MAIN}"
 
 
-@pytest.mark.full(but=["raft"])
+@pytest.mark.full
 @pytest.mark.parametrize("protocol", ["raft", "pbft"])
 def test_a_backup_restores_a_cluster_whose_majority_is_destroyed(tmp_path, protocol):
     site = Site(tmp_path, protocol)
@@ -59,7 +59,7 @@ def test_a_backup_restores_a_cluster_whose_majority_is_destroyed(tmp_path, proto
         site.stop()
 
 
-@pytest.mark.full(but=["raft"])
+@pytest.mark.full
 @pytest.mark.parametrize("protocol", ["raft", "pbft"])
 def test_a_rolling_upgrade_from_the_release_loses_no_write(tmp_path, protocol, released):
     site = Site(tmp_path, protocol, released)

@@ -17,7 +17,7 @@ from .support import run, until
 pytestmark = pytest.mark.slow
 
 
-@pytest.mark.full(but=["raft", "pbft", "tendermint", "paxos"])
+@pytest.mark.full(but=["raft", "pbft"])
 @pytest.mark.parametrize("protocol", PROTOCOLS)
 def test_a_wiped_member_is_refused_and_a_new_cluster_takes_the_state(tmp_path, protocol):
     async def main():

@@ -122,6 +122,7 @@ async def crash_after_record(cluster):
         await cluster.crash()
 
 
+@pytest.mark.full(but=["raft", "tendermint"])
 @pytest.mark.parametrize("protocol", ["raft", "zab", "tendermint"])
 def test_a_crashed_machine_of_bytes_takes_an_edit_only_after_a_clean_stop(tmp_path, protocol):
     async def main():

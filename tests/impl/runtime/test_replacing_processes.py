@@ -9,7 +9,7 @@ import pytest
 from comitia.impl.runtime.traces.tracing import merge
 from comitia.model.writing import write_lines
 
-from .sites import LAST_RELEASE, MAIN, Site, unpack_release
+from .sites import LAST_RELEASE, MAIN, Site
 
 pytestmark = pytest.mark.slow
 
@@ -68,9 +68,8 @@ def test_a_replaced_member_is_a_new_server_of_the_trace(tmp_path):
 
 
 @pytest.fixture(scope="module")
-def released(tmp_path_factory):
-    prelude = unpack_release(LAST_RELEASE, tmp_path_factory.mktemp("released"))
-    return sys.executable, "-c", f"{prelude}; {MAIN}"
+def released(prelude_of):
+    return sys.executable, "-c", f"{prelude_of(LAST_RELEASE)}; {MAIN}"
 
 
 def test_members_are_replaced_throughout_an_upgrade(tmp_path, released):

@@ -82,6 +82,7 @@ def test_everything_comes_back_after_all_have_stopped(tmp_path):
     run(main)
 
 
+@pytest.mark.full
 def test_old_entries_go_and_a_replica_that_was_away_gets_the_state():
     async def main():
         async with service(compact_bytes=20_000) as cluster:

@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 from comitia.impl.runtime import connect_async, open_client
 
-from .sites import LAST_RELEASE, MAIN, RELEASE_0_9, Site, unpack_release
+from .sites import LAST_RELEASE, MAIN, RELEASE_0_9, Site
 from .support import run
 from .tally import PATIENCE_SECONDS
 
@@ -26,8 +26,8 @@ class ClassSite(Site):
 
 
 @pytest.fixture(scope="module")
-def prelude(tmp_path_factory):
-    return unpack_release(LAST_RELEASE, tmp_path_factory.mktemp("released"))
+def prelude(prelude_of):
+    return prelude_of(LAST_RELEASE)
 
 
 @pytest.mark.full(but=["raft-store"])
@@ -82,8 +82,8 @@ def test_a_released_client_works_throughout_a_rolling_upgrade(tmp_path, prelude,
 
 @pytest.mark.full(but=["raft"])
 @pytest.mark.parametrize("protocol", ["raft", "pbft"])
-def test_a_cluster_whose_last_founder_has_never_started_is_upgraded(tmp_path, protocol):
-    prelude = unpack_release(RELEASE_0_9, tmp_path / "released")
+def test_a_cluster_whose_last_founder_has_never_started_is_upgraded(tmp_path, prelude_of, protocol):
+    prelude = prelude_of(RELEASE_0_9)
     site = Site(tmp_path, protocol, (sys.executable, "-c", f"{prelude}; {MAIN}"))
     *founders, absent = site.names
 

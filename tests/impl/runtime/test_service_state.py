@@ -99,6 +99,7 @@ def call(service: Service, name: str, *args: object) -> bytes:
     return service.apply(methods_of(type(service.instance))[name].encode_call(*args))
 
 
+@pytest.mark.full(but=["0", "1", "2"])
 @pytest.mark.parametrize("seed", range(8))
 def test_restarts_change_no_result(seed):
     steady, restarted = Service(Heap()), Service(Heap())

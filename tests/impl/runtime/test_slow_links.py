@@ -71,7 +71,7 @@ async def start(stack, folder, protocol):
     return sorted(replicas, key=lambda replica: replica.leader != replica.name)
 
 
-@pytest.mark.full(but=["raft-250000"])
+@pytest.mark.full
 @pytest.mark.parametrize(
     ("protocol", "size"),
     [

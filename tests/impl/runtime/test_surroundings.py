@@ -22,7 +22,7 @@ from comitia.impl.runtime.processes import free_addresses
 
 from .board import Board
 from .deployment import PATIENCE_SECONDS, deployed
-from .sites import LAST_RELEASE, unpack_release
+from .sites import LAST_RELEASE
 from .support import run, until
 
 pytestmark = pytest.mark.slow
@@ -32,11 +32,11 @@ ISOLATED = ["unshare", "--map-root-user", "--net"]
 
 @pytest.mark.full
 @pytest.mark.parametrize("protocol", ["raft", "pbft"])
-def test_containers_lose_no_write_in_partitions_and_a_rolling_upgrade(tmp_path, protocol):
+def test_containers_lose_no_write_in_partitions_and_a_rolling_upgrade(tmp_path, prelude_of, protocol):
     has_tools = all(map(shutil.which, ("unshare", "nsenter", "ip")))
     if not has_tools or subprocess.run([*ISOLATED, "true"], check=False).returncode != 0:
         pytest.skip("no network namespace can be made")
-    prelude = unpack_release(LAST_RELEASE, tmp_path / "released")
+    prelude = prelude_of(LAST_RELEASE)
     line = [*ISOLATED, sys.executable, Path(__file__).with_name("containers.py"), protocol, prelude]
     with (tmp_path / "log").open("wb") as log:
         host = subprocess.Popen(line, cwd=tmp_path, stdout=subprocess.PIPE, stderr=log, start_new_session=True)

@@ -52,6 +52,7 @@ def close(folder):
 LOSSES = {"closed": close, "closed above": lambda folder: close(folder.parent), "gone": os.rmdir}
 
 
+@pytest.mark.full(but=["gone"])
 @pytest.mark.skipif(sys.platform != "linux" and os.geteuid() == 0, reason="root enters every folder")
 @pytest.mark.parametrize("loss", LOSSES)
 def test_a_node_starts_without_its_working_folder(tmp_path, loss):

@@ -44,7 +44,7 @@ def test_two_commands_at_once(servers: int) -> None:
     assert set(measured.kinds.values()) == {servers - 1}
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_what_a_command_costs() -> None:
     """Messages between servers that tolerate two faults, and delays from the client's call to its result."""
     measured = {one.protocol: (one.cost.messages, one.cost.delays) for one in measure_all(2) if one.faults == 2}

@@ -49,11 +49,12 @@ def findings(tmp_path, release, seeds, *options):
         ("0.5.0", [7, 10, 28, DOUBLED_ROWS]),
         ("0.6.0", [2, 7]),
         ("0.7.0", [2, 7]),
-        ("0.8.0", [2, 7]),
+        ("0.8.0", [2]),
         ("0.9.0", [2, 7]),
         ("0.10.0", [2, 7]),
+        ("0.8.0", [7]),
     ],
-    ids=list(RELEASES),
+    ids=[*RELEASES, "0.8.0-sets"],
 )
 def test_an_upgraded_cluster_serves_what_its_release_has_served(tmp_path, release, seeds):
     assert findings(tmp_path, release, seeds) == dict.fromkeys(seeds, "")

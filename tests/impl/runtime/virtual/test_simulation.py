@@ -40,9 +40,11 @@ def seeds_between(first: str, last: str) -> tuple[str, ...]:
     return "--first", str(PROMISES.index(first)), "--count", str(PROMISES.index(last) - PROMISES.index(first) + 1)
 
 
-def test_all_protocols_keep_their_promises(tmp_path):
-    outcomes = simulate(tmp_path / "out", "--count", "2")
-    assert [outcome["failure"] for outcome in outcomes] == [""] * 2 * len(PROTOCOLS)
+@pytest.mark.full(after=1)
+@pytest.mark.parametrize(("first", "count"), [(1, 1), (0, 2)])
+def test_all_protocols_keep_their_promises(tmp_path, first, count):
+    outcomes = simulate(tmp_path / "out", "--first", str(first), "--count", str(count))
+    assert [outcome["failure"] for outcome in outcomes] == [""] * count * len(PROTOCOLS)
     assert {"partition", "power loss", "operation"} <= {event for one in outcomes for event in one["counts"]}
 
 
@@ -99,18 +101,22 @@ def test_the_promises_of_sessions_and_leases(tmp_path, protocol):
     assert {PROMISES[one["seed"]]: one["failure"] for one in outcomes} == dict.fromkeys(PROMISES, "")
 
 
-def test_clients_follow_only_a_successor_that_has_every_write(tmp_path):
+@pytest.mark.full(but=["epaxos"])
+@pytest.mark.parametrize("protocol", ["pbft", "epaxos"])
+def test_clients_follow_only_a_successor_that_has_every_write(tmp_path, protocol):
     promises = "calls_watches_and_locks_follow_replacements", "no_client_follows_a_loss_of_writes"
-    outcomes = simulate(tmp_path / "out", "pbft", "epaxos", "--promises", *seeds_between(*promises))
-    assert [outcome["failure"] for outcome in outcomes] == [""] * 6
+    outcomes = simulate(tmp_path / "out", protocol, "--promises", *seeds_between(*promises))
+    assert [outcome["failure"] for outcome in outcomes] == [""] * 3
 
 
+@pytest.mark.full
 def test_a_pbft_replica_leaves_its_view_only_with_a_quorum(tmp_path):
     promises = "a_member_that_starts_first_takes_part", "a_dead_leader_is_replaced_in_time"
     outcomes = simulate(tmp_path / "out", "pbft", "--promises", *seeds_between(*promises))
     assert [outcome["failure"] for outcome in outcomes] == [""] * 3
 
 
+@pytest.mark.full
 def test_a_stranded_pbft_replica_is_reported_and_cured(tmp_path):
     promises = "stranded_members_that_lag_are_cured", "only_a_stranded_member_says_so"
     outcomes = simulate(tmp_path / "out", "pbft", "--promises", *seeds_between(*promises))
@@ -146,9 +152,11 @@ def test_wrong_code_shows_without_its_check(tmp_path, fix, protocol, first, symp
     assert any(symptom in failure for symptom in symptoms), failure
 
 
-def test_acknowledged_calls_keep_their_effect_through_edits(tmp_path):
-    outcomes = simulate(tmp_path / "out", "raft", "pbft", "--edits", "--count", "3")
-    assert [outcome["failure"] for outcome in outcomes] == [""] * 6
+@pytest.mark.full(but=["raft"])
+@pytest.mark.parametrize("protocol", ["raft", "pbft"])
+def test_acknowledged_calls_keep_their_effect_through_edits(tmp_path, protocol):
+    outcomes = simulate(tmp_path / "out", protocol, "--edits", "--count", "3")
+    assert [outcome["failure"] for outcome in outcomes] == [""] * 3
     assert any("clean stop, calls unapplied" in outcome["counts"] for outcome in outcomes)
 
 
