@@ -71,6 +71,7 @@ def test_a_partition_drops_exactly_its_links_until_it_ends(fault, cut):
         assert router.held == len(cut.split())
 
 
+@pytest.mark.full
 @in_private_network
 def test_a_correct_store_passes_all_faults_from_a_thread_with_closures():
     hosts = set()
