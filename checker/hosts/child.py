@@ -59,7 +59,7 @@ class Play:
         self._network = HostNetwork(self._loop, self._send)
         self._observer = self._make_observer(folder)
         self._loop.observe = self._observer.observe
-        self._injector = Injector(self._loop, self._network, self._observer)
+        self._injector = Injector(self._loop, self._network, self._observer, self._give_up)
         self._draw = random.Random(f"{self._plan.seed} commands")
         self._numbers = itertools.count(1)
         self._greeted: dict[str, int] = {}
@@ -141,10 +141,22 @@ class Play:
         if process in self._observer.takers():
             self._submit(process)
 
-    def _submit(self, process: Program) -> None:
-        if self._observer.is_serving(process):
-            self._loop.switch(process)
-            self._loop.spawn(process, self._observer.propose(process, next(self._numbers)))
+    def _submit(self, process: Program) -> asyncio.Task[None] | None:
+        if not self._observer.is_serving(process):
+            return None
+        self._loop.switch(process)
+        return self._loop.spawn(process, self._observer.propose(process, next(self._numbers)))
+
+    def _give_up(self) -> None:
+        """Send each host requests whose clients give up. Ordinary ones follow, which must not suffer from that."""
+        observer = self._observer
+        for process in filter(observer.is_serving, self._loop.running.values()):
+            observer.impatient[process] = self._submit(process), self._start_read(process)
+            self._propose(process)
+            self._start_read(process)
+
+    def _start_read(self, process: Program) -> asyncio.Task[None] | None:
+        return self._observer.start_read(process.host) if self._plan.has_reads else None
 
     def _greet_leader(self, process: Program) -> None:
         """Give a new leader some commands during its first round trips, as clients do that have waited for it.

@@ -19,7 +19,7 @@ from functools import partial
 from pathlib import Path
 from typing import Any, NoReturn
 
-from ...impl.raft import DurableState, Effects, RaftCore, Receipt, Role
+from ...impl.raft import DurableState, Effects, Proposal, Proposals, RaftCore, Read, Receipt, Role
 from ..fault_tests.outages import Refused
 from .cores import MIN_CHANCES, RULES, Cores
 from .disk import Contents, Disk, StrictDisk
@@ -122,9 +122,14 @@ class DriverObserver(Observer):
         if process.is_dead:
             return call()
 
+        write, read = self.impatient.get(process, (None, None))
         for cause in inputs:
             if isinstance(cause, Receipt):
                 self._cores.received(host, cause.message)
+            elif write and not write.cancelling() and isinstance(cause, Proposal | Proposals):
+                write.cancel()
+            elif read and not read.cancelling() and isinstance(cause, Read):
+                read.cancel()
         self._waits_with_more += core.has_more
         self._has_called_again |= core.has_more and not inputs
         before = core.current_term, core.voted_for, core.role

@@ -6,7 +6,8 @@ When its time comes, an ordinary fault is "armed". It strikes as soon as its hos
 A "deposing" partition cuts off the current leader until the others have elected a new one. The schedule waits for
 that before the next partition. A fault of the kind TWINS only changes routes, and does so at once.
 
-A crash that is "aimed" at a kind of write waits until `drivers.py` asks for it.
+A crash that is "aimed" at a kind of write waits until `drivers.py` asks for it. Clients that give up wait for
+a leader.
 """
 
 from __future__ import annotations
@@ -19,7 +20,7 @@ from ..fault_tests.names import CRASH, PARTITION
 from .host_loop import HostLoop
 from .network import HostNetwork
 from .observer import Observer
-from .plan import AIMED_SHARE, AT_SEND, FAULTY_SHARE, POWER_LOSS, TWINS, WRITES, Fault
+from .plan import AIMED_SHARE, AT_SEND, FAULTY_SHARE, GIVE_UP, POWER_LOSS, TWINS, WRITES, Fault
 
 POLLS = 1000
 """A wait for an election polls the leader this many times before it gives up."""
@@ -28,7 +29,7 @@ POLLS = 1000
 class Injector:
     """Follows the schedule of faults. Waiting for an election postpones the rest of it, and the end of the run."""
 
-    def __init__(self, loop: HostLoop, network: HostNetwork, observer: Observer) -> None:
+    def __init__(self, loop: HostLoop, network: HostNetwork, observer: Observer, give_up: Callable[[], None]) -> None:
         self.postponed_seconds = 0.0
         self.calm_at = 0.0
         """The time from which there is no fault. It is known once `run` has returned."""
@@ -36,6 +37,7 @@ class Injector:
         self._plan = loop.plan
         self._network = network
         self._observer = observer
+        self._send_impatient_requests = give_up
         self._recorder = observer.calls.recorder
         self._partition: Fault | None = None
         self._in_force: dict[Fault, Collection[str]] = {}
@@ -59,6 +61,8 @@ class Injector:
                 self._aimed.append(fault)
             elif fault.kind == TWINS:
                 self._route(fault)
+            elif fault.kind == GIVE_UP:
+                loop.spawn(loop.kernel, self._give_up(fault))
             elif fault.deposes and self._observer.leader is not None:
                 self._deposing = loop.spawn(loop.kernel, self._depose(fault, self._observer.leader))
             else:
@@ -134,6 +138,12 @@ class Injector:
         if pending and not self._has_awaited_answers:
             self._has_awaited_answers = True
             await self._wait_until(lambda: pending.isdisjoint(self._observer.unanswered(host)))
+
+    async def _give_up(self, fault: Fault) -> None:
+        if await self._wait_until(lambda: bool(self._observer.takers())):
+            text = "at each host, clients give up on a `propose` and a `read`, which are cancelled"
+            self._loop.record.faults[fault.number] = self._loop.now, text
+            self._send_impatient_requests()
 
     def _route(self, fault: Fault) -> None:
         replica, *callers = fault.hosts

@@ -10,6 +10,7 @@ judged later, in `runs.py`. The observer itself judges progress (`gap`) and answ
 
 from __future__ import annotations
 
+import asyncio
 import builtins
 import hashlib
 import inspect
@@ -81,6 +82,8 @@ class Observer:
         self._leader_term = -1
         self._committed_commands: set[str] = set()
         self._unanswered: dict[str, Program] = {}
+        self.impatient: dict[Program, tuple[asyncio.Task[None] | None, asyncio.Task[None] | None]] = {}
+        """The write and the read to cancel as soon as a driver's core gets a request of that kind."""
         self._states: dict[str, bytes] = {}
         """The latest pickled state of each running host."""
 
@@ -277,13 +280,14 @@ class Observer:
             if process.host == host and not process.is_dead and self._nodes[process].succeeded
         }
 
-    def start_read(self, host: str) -> None:
+    def start_read(self, host: str) -> asyncio.Task[None] | None:
         """Let a host serve a read, whatever its role, unless it is down or still starting."""
         process = self._loop.running[host]
         node = self._nodes.get(process)
-        if node is not None and node.is_observed and not process.is_dead:
-            self._loop.switch(process)
-            self._loop.spawn(process, self._read(process, node))
+        if node is None or not node.is_observed or process.is_dead:
+            return None
+        self._loop.switch(process)
+        return self._loop.spawn(process, self._read(process, node))
 
     async def _read(self, process: Program, node: Node) -> None:
         await self.calls.read(process, node)

@@ -24,6 +24,9 @@ TWIN_CHOICES = 12
 """The number of such choices in a run, whatever `faults` says. A host whose choice changes loses its connections."""
 TWIN_SUFFIX = "+twin"
 """Ends the name of a replica's second copy. No name that a user gives has a plus sign."""
+GIVE_UP = "give-up"
+"""The kind of fault in which clients of drivers stop waiting for their answers. It accompanies any other kind."""
+GIVE_UPS = 3
 RAFT = "raft/RaftGeneral"
 PBFT = "pbft/PBFTGeneral"
 DEPOSE_EVERY = 3
@@ -97,7 +100,8 @@ def draw_faults(plan: Plan, kinds: Sequence[str]) -> tuple[Fault, ...]:
         # Count from the end, so that the last partition always deposes.
         deposing = partitions[::-DEPOSE_EVERY]
         faults = [replace(fault, deposes=fault in deposing) for fault in faults]
-    faults = sorted([*faults, *_draw_routes(plan), *_draw_aimed(plan, kinds)], key=lambda fault: fault.at)
+    faults += [*_draw_routes(plan), *_draw_aimed(plan, kinds), *_draw_give_ups(plan, kinds)]
+    faults.sort(key=lambda fault: fault.at)
     return tuple(replace(fault, number=number) for number, fault in enumerate(faults, 1))
 
 
@@ -110,6 +114,12 @@ def _draw_routes(plan: Plan) -> Iterator[Fault]:
             callers = [host for host in others if draw.random() < 0.5]
             at = plan.seconds * FAULTY_SHARE * choice / TWIN_CHOICES
             yield Fault(number=0, kind=TWINS, hosts=(replica, *callers), at=at, seconds=0)
+
+
+def _draw_give_ups(plan: Plan, kinds: Sequence[str]) -> Iterator[Fault]:
+    draw = random.Random(f"{plan.seed} clients")
+    for _ in range(GIVE_UPS if plan.has_model and kinds else 0):
+        yield Fault(0, GIVE_UP, tuple(plan.replicas), plan.seconds * draw.uniform(0, FAULTY_SHARE), seconds=0)
 
 
 def _draw_aimed(plan: Plan, kinds: Sequence[str]) -> Iterator[Fault]:

@@ -14,10 +14,11 @@ def test_the_disk():
 async def ask(server, request):
     """Send one request to one server, and wait for its answer without a timeout."""
     reader, writer = await asyncio.open_connection(server.name, 7001)
-    write_frame(writer, request)
-    answer = await read_frame(reader)
-    writer.close()
-    return answer
+    try:
+        write_frame(writer, request)
+        return await read_frame(reader)
+    finally:  # also if this client gives up
+        writer.close()
 
 
 async def propose(server, command):

@@ -76,7 +76,7 @@ def test_a_mistake_breaks_its_rule(hosts_with, mistake):
     ("right", "wrong", "rule"),
     [
         ("secrets.randbits(63)", "7", "NewNonce"),
-        ("answer.set_result(False)", "answer.set_exception(comitia.Refused())", "RefusalIsFinal"),
+        ("reply(answer, False)", "reply(answer, comitia.Refused())", "RefusalIsFinal"),
         ('name in "abc":', 'name in "abc" or durable.entries:', "PersistState"),
     ],
     ids=["one nonce", "refuses undecided writes", "a joiner restarts as a founder"],
@@ -85,6 +85,14 @@ def test_a_mistake_of_the_other_driver_breaks_its_rule(right, wrong, rule):
     with pytest.raises(comitia.RunFailed) as caught:
         udp_hosts("Journal", right, wrong).check(8)
     assert caught.value.rule == rule
+
+
+def test_a_client_that_gives_up_must_not_cost_a_command():
+    answers_first = "            if committed.context and committed.context.cancelled():\n                continue\n"
+    applies = "            if isinstance(committed.entry.value, bytes):\n"
+    with pytest.raises(comitia.RunFailed, match="clients give up") as caught:
+        udp_hosts("Journal", applies, answers_first + applies, seconds=4).replay(2)
+    assert caught.value.rule == "ApplyCommitted"
 
 
 @pytest.mark.full

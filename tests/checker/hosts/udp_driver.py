@@ -16,6 +16,11 @@ from comitia.impl.raft import Change, Compaction, Config, Membership, Proposal, 
 CODEC = codec_for("raft")
 
 
+def reply(answer, value):
+    if not answer.cancelled():
+        (answer.set_exception if isinstance(value, Exception) else answer.set_result)(value)
+
+
 class Server(asyncio.DatagramProtocol):
     def __init__(self, name):
         self.store = getattr(stores, os.environ["STORE"])(Path())
@@ -52,7 +57,7 @@ class Server(asyncio.DatagramProtocol):
             cause = await self.inbox.get()
             effects = self.core.give(cause)
             if effects.refused and isinstance(cause, Read | Proposal):
-                cause.context.set_exception(comitia.Refused())
+                reply(cause.context, comitia.Refused())
             await self.carry_out(effects)
             if self.core.last_applied >= self.core.log.snapshot_index + 10:
                 await self.carry_out(self.core.give(Compaction(b" ".join(self.words))))
@@ -70,13 +75,13 @@ class Server(asyncio.DatagramProtocol):
             if isinstance(committed.entry.value, bytes):
                 self.words.append(committed.entry.value)
             if committed.context:
-                committed.context.set_result(True)
+                reply(committed.context, True)
         for answer in effects.reads:
-            answer.set_result(self.words[-1].decode() if self.words else None)
+            reply(answer, self.words[-1].decode() if self.words else None)
         for answer in effects.failed_reads:
-            answer.set_exception(comitia.Refused())
+            reply(answer, comitia.Refused())
         for answer in effects.undecided:
-            answer.set_result(False)
+            reply(answer, False)
 
     def send(self, messages):
         for message in messages:
