@@ -52,6 +52,12 @@ NO_SNAPSHOT = Notice(
     "snapshots",
     cure="Let the driver compact its log after about 10 entries in this test.",
 )
+NO_LOADED_SNAPSHOT = Notice(
+    WarningKind.LEFT_OUT,
+    "the server has never restarted with a snapshot, so saving and loading snapshots is not tested",
+    "snapshots",
+    cure="Keep the crashes in `faults`, and let the driver compact its log after about 10 entries in this test.",
+)
 REPEAT_EVERY = 20
 """One in this many seeds is run twice, to check that it is deterministic."""
 MAX_EXCEPTIONS = 8
@@ -321,8 +327,12 @@ class Hosts:
                 )
                 by_label.setdefault(doubt.label, doubt)
         warnings = list(by_label.values())
-        if self.model and len(runs) > 1 and SNAPSHOT_INSTALLED in _exercised(runs).never:
-            warnings.append(NO_SNAPSHOT)
+        if self.model and len(runs) > 1:
+            if len(self._correct) == 1:  # Nobody can send it a snapshot.
+                if not any(run.record.has_loaded_snapshot for run in runs):
+                    warnings.append(NO_LOADED_SNAPSHOT)
+            elif SNAPSHOT_INSTALLED in _exercised(runs).never:
+                warnings.append(NO_SNAPSHOT)
         if swallowed := "\n".join(_exception_lines(runs)):
             warnings.append(Notice(WarningKind.RECORDING, swallowed, "exceptions"))
 
@@ -362,7 +372,7 @@ class Hosts:
     def _blind_spots(self, runs: Sequence[Run]) -> Iterator[str]:
         yield "These runs cannot show:"
         for mistake in sorted(set.intersection(*(run.record.unnoticed for run in runs))):
-            yield f"  {mistake}, since `model` returns the same state; use commands that append"
+            yield f"  {mistake}"
         if POWER_LOSS in self.faults and self.model:
             yield "  a missing sync of a memory map, or in native code other than SQLite"
         elif POWER_LOSS in self.faults:

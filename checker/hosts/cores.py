@@ -28,9 +28,12 @@ RULES = {
     "SaveBeforeSend": "A driver makes `persist` durable, with fsync, before it sends any message of `send`.",
     "PersistState": "A driver saves all of `persist`, atomically and durably, before it calls the core again. "
     "It stops if that fails, and restarts with what it has saved.",
+    "RestartAsCreated": "A driver creates its core in the same way at each start: a founder with the founders as its "
+    "peers, and any other server with `RaftCore.joining`, even after it has joined.",
     "DeliverUnchanged": "A driver gives its core only messages that another core has sent, with every field.",
     "SendEarly": "A driver sends the messages in `early`, too.",
-    "CatchUp": "A driver connects again to a peer that has restarted, and delivers messages of every kind and size.",
+    "CatchUp": "A driver connects again to a peer that has restarted, and delivers messages of every kind and size "
+    "to their `dest`, which may be a learner.",
     "NewNonce": "A joining server gets a new nonce at each start.",
     "ApplyCommitted": "Before it calls the core again, a driver loads `restore`, and applies just `apply`, in order. "
     "At a start, it loads `durable.snapshot` into an empty state machine. A snapshot has the state at its index.",
@@ -59,6 +62,8 @@ class Write:
     arrived: Message | None = None
     """The message by whose arrival it was confirmed."""
     is_confirmed: bool = False
+    has_reached_files: bool = False
+    """True if the driver is known to have changed its files before it sent anything, and no crash has undone that."""
     loss: str | None = None
     """Says what a restart has lacked of this write."""
 
@@ -71,6 +76,8 @@ class Server:
     tracer: IncarnationTracer
     before: DurableState
     after: DurableState
+    founders: frozenset[str]
+    """The voters with which the host's first core was created. A joining server has none."""
     nonces: set[int | None] = field(default_factory=set)
     write: Write | None = None
     """The latest write, until the next call."""
@@ -94,7 +101,9 @@ class Cores:
         """Check the state with which a driver has created a core, and begin to trace that."""
         earlier = self.servers.get(host)
         if earlier is not None:
-            self._check_restart(earlier, durable, f"{host} restarts after {now:.2f} s")
+            restart = f"{host} restarts after {now:.2f} s"
+            self._check_restart(earlier, durable, restart)
+            self._check_origin(earlier.founders, core, restart)
         elif problem := difference(durable, DurableState()):
             self._fail("PersistState", f"{host} starts in an empty folder, but {problem}")
         if self._founder is None and not core.is_empty:
@@ -105,7 +114,16 @@ class Cores:
         core.observer = own_observer
         self._trace += tracer.take()
         nonces = earlier.nonces if earlier else set()
-        self.servers[host] = Server(core, tracer, durable, durable, nonces | {core.nonce})
+        founders = earlier.founders if earlier else core.membership.voters
+        self.servers[host] = Server(core, tracer, durable, durable, founders, nonces | {core.nonce})
+
+    def _check_origin(self, founders: frozenset[str], core: RaftCore, restart: str) -> None:
+        """Compare the arguments of a restarted core with those of the first. A snapshot overrides the peers."""
+        if not founders and core.nonce is None:
+            self._fail("RestartAsCreated", f"{restart} as a founder, but it began with `RaftCore.joining`")
+        if not core.log.snapshot_index and (voters := core.log.membership_at(0).voters) != founders:
+            text = f"{restart} with the founders {sorted(voters)}, but it began with {sorted(founders)}"
+            self._fail("RestartAsCreated", text)
 
     def _check_restart(self, server: Server, durable: DurableState, restart: str) -> None:
         write = server.write
@@ -164,7 +182,12 @@ class Cores:
             self._released |= write.messages
 
     def _sent_too_early(self, write: Write, message: Message) -> NoReturn:
-        self._fail("SaveBeforeSend", f"{write.loss}\nBut this message has arrived: {message!r:.300}")
+        if write.has_reached_files:
+            text = "It had written to its files before it sent anything, and the crash has left them as they were."
+            cause = "So the restart ignores what was saved, or the save was incomplete."
+            self._fail("PersistState", f"{write.loss}\n{text}\n{cause}")
+        text = f"{write.loss}\nBut this message has arrived: {message!r:.300}"
+        self._fail("SaveBeforeSend", f"{text}\nIf that write was durable by then, the restart has not loaded it.")
 
     def check_end(self) -> None:
         if len(self._only_early) >= MIN_CHANCES and not self._has_sent_early:

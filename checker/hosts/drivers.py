@@ -12,25 +12,26 @@ import re
 import sys
 from bisect import bisect
 from collections import Counter
-from collections.abc import Callable, Collection, Generator, Iterable
+from collections.abc import Callable, Collection, Generator, Iterable, Mapping
 from contextlib import contextmanager
 from dataclasses import dataclass, replace
 from functools import partial
 from pathlib import Path
 from typing import Any, NoReturn
 
-from ...impl.raft import DurableState, Effects, Proposal, Proposals, RaftCore, Read, Receipt, Role
+from ...impl.raft import DurableState, Effects, Membership, Proposal, Proposals, RaftCore, Read, Receipt, Role
 from ..fault_tests.outages import Refused
 from .cores import MIN_CHANCES, RULES, Cores
 from .disk import Contents, Disk, StrictDisk
 from .host_loop import HostLoop, Program
 from .nodes import Node
 from .observer import COMMAND, Observer
-from .plan import AT_FAILED_SYNC, AT_SEND, WRITES
+from .plan import ALL_WRITES, AT_FAILED_SYNC, AT_SEND, AT_START
 from .syncs import WRITING_CALLS
 
 MAX_CALLS_AT_ONE_TIME = 5_000
 GIVE_UP_SECONDS = 0.2
+UNNOTICED_MERGE = "a `restore` that keeps old keys, since no snapshot has lacked one; let commands delete keys too"
 Aim = Callable[[str, Collection[str], bool], tuple[int, Callable[[str], None]] | None]
 """`Injector.aim`."""
 
@@ -51,6 +52,8 @@ class DriverObserver(Observer):
         self._cores = Cores(self._fail)
         self._core_of: dict[Program, RaftCore] = {}
         self._crashes: dict[Program, _Crash] = {}
+        self._listings: dict[Program, object] = {}
+        """The files of a process when its core asked for a write, until its next send."""
         self._log: list[object] = []
         """The values of the committed entries."""
         self._commit_times: list[float] = []
@@ -64,6 +67,7 @@ class DriverObserver(Observer):
         self._has_called_again = False
         self._compared: dict[Program, tuple[int, Any]] = {}
         """The number of applied entries at the last comparison, and the model's state for them."""
+        self._has_restored_fewer_keys = False
         self._wrap_core()
 
     def _fail(self, rule: str, text: str) -> NoReturn:
@@ -102,6 +106,7 @@ class DriverObserver(Observer):
         if earlier and core.nonce is not None and core.nonce in earlier.nonces:
             self._fail("NewNonce", f"{process.host} restarts with the nonce {core.nonce}, which it has used before")
         self._cores.started(process.host, core, durable, self._loop.now)
+        self._record.has_loaded_snapshot |= durable.snapshot is not None
         if len(core.membership.members) == 1:
             # A lone server may commit an entry in the call that asks to save it.
             del self._log[core.log.last_index :], self._commit_times[core.log.last_index :]
@@ -109,6 +114,8 @@ class DriverObserver(Observer):
         # With these limits, a short run needs what a long one would: snapshots for followers, and `has_more`.
         per_apply = random.Random(f"{self._plan.seed} limits").choice((2, core.config.max_entries_per_apply))
         core.config = replace(core.config, retained_entries=0, max_entries_per_apply=per_apply)
+        if self._plan.has_learners:
+            _wait_for_new_voters(core)
 
     def _call(self, core: RaftCore, inputs: list[Any], call: Callable[[], Effects]) -> Effects:
         process = self._loop.active
@@ -133,19 +140,28 @@ class DriverObserver(Observer):
         self._waits_with_more += core.has_more
         self._has_called_again |= core.has_more and not inputs
         before = core.current_term, core.voted_for, core.role
+        members = core.membership
         with _also_observed(core, self._cores.servers[host].tracer.observe):
             effects = call()
         self._cores.called(host, effects, self._loop.now)
 
         self._note_commits(core, effects)
+        if effects.restore:
+            self._note_restore(process, effects.restore.index)
         self._elections[host] += before != (core.current_term, core.voted_for, core.role)
         self._note_leader(host, core.current_term if core.role is Role.LEADER else None)
         if persist := effects.persist:
             self._changes[host] += 1
+            self._listings[process] = _list_files(process)
             is_own_snapshot = persist.snapshot and not effects.restore
             has_ballot = before[:2] != (persist.term, persist.voted_for)
-            parts = persist.entries, has_ballot, is_own_snapshot, effects.restore, persist.truncate_from
-            self._arm(process, [write for write, part in zip(WRITES, parts, strict=True) if part], bool(effects.send))
+            is_told_of_change = core.role is Role.FOLLOWER and members.voters and core.membership != members
+            parts = (
+                *(persist.entries, has_ballot, is_own_snapshot, effects.restore, persist.truncate_from),
+                *(is_told_of_change and not effects.restore, is_told_of_change and effects.restore),
+            )
+            writes = [write for write, part in zip(ALL_WRITES, parts, strict=True) if part]
+            self._arm(process, writes, bool(effects.send))
         return effects
 
     def _check_time_passes(self) -> None:
@@ -163,6 +179,8 @@ class DriverObserver(Observer):
             self._crashes[process] = _Crash(moment, inject, Disk(Path(process.folder)).contents())
             if moment > 0:
                 sys.setprofile(self._watch_files)
+            elif moment == AT_START:
+                self._strike(process, "before it saves")
             elif moment == AT_FAILED_SYNC and isinstance(disk := self._loop.disks[process.host], StrictDisk):
                 disk.on_failure = partial(self._note_failed_sync, process)
 
@@ -184,6 +202,9 @@ class DriverObserver(Observer):
                     self._strike(process, "while it saves")
 
     def sent(self, process: Program) -> None:
+        listing = self._listings.pop(process, None)
+        if listing is not None and not process.is_dead and (write := self._cores.servers[process.host].write):
+            write.has_reached_files = _list_files(process) != listing
         if process in self._crashes and self._crashes[process].moment == AT_SEND:
             self._strike(process, "at its first send after the core has asked it to save")
 
@@ -191,8 +212,11 @@ class DriverObserver(Observer):
         if crash := self._crashes.pop(process, None):
             crash.inject("after an fsync has failed while it saved" if process.power_off else moment)
 
-    def crashed(self, host: str) -> None:
-        super().crashed(host)
+    def crashed(self, host: str, *, has_lost_writes: bool) -> None:
+        super().crashed(host, has_lost_writes=has_lost_writes)
+        server = self._cores.servers.get(host)
+        if has_lost_writes and server and server.write:
+            server.write.has_reached_files = False
         self._crashes.pop(self._loop.running[host], None)
         if not self._crashes:
             sys.setprofile(None)
@@ -216,6 +240,13 @@ class DriverObserver(Observer):
                 self._committed_commands.add(command)
                 self._progress.note_committed_command()
                 self._check_refusal(command)
+
+    def _note_restore(self, process: Program, index: int) -> None:
+        """Note if a snapshot lacks a key of the state that it replaces. Only then does a merge give a wrong state."""
+        if process in self._compared and not self._has_restored_fewer_keys:
+            _, old = self._compared[process]
+            new = self._model(self._nodes[process], self._commands_up_to(index))
+            self._has_restored_fewer_keys = bool(_keys_in(old) - _keys_in(new))
 
     def _compare_machine(self, process: Program, core: RaftCore) -> None:
         if process not in self._nodes:
@@ -264,7 +295,13 @@ class DriverObserver(Observer):
                 if self._model(node, others[::-1]) != right:
                     self._fail("ProposeOnce", f"{command!r:.100} was proposed once, but is applied {count} times")
         wrong = {"a command that is applied twice": commands + commands[-1:], "a skipped command": commands[1:]}
-        self._record.unnoticed = {mistake for mistake in wrong if self._model(node, wrong[mistake]) == right}
+        self._record.unnoticed = {
+            f"{mistake}, since `model` returns the same state; use commands that append"
+            for mistake in wrong
+            if self._model(node, wrong[mistake]) == right
+        }
+        if _keys_in(right) and len(self._plan.replicas) > 1 and not self._has_restored_fewer_keys:
+            self._record.unnoticed.add(UNNOTICED_MERGE)
 
     # --- answers ------------------------------------------------------------------------------------------------------
 
@@ -320,9 +357,12 @@ class DriverObserver(Observer):
     def _lagging(self, since: float) -> list[RaftCore]:
         """Return the members that have yet to apply an entry that was committed before the time `since`."""
         cores = [server.core for server in self._cores.servers.values()]
-        members = max(cores, key=lambda core: core.commit_index).membership.members if cores else ()
         due = bisect(self._commit_times, since)
-        return [core for core in cores if core.node_id in members and core.last_applied < due]
+        return [core for core in cores if core.last_applied < due and core.node_id in self._latest_membership().members]
+
+    def _latest_membership(self) -> Membership:
+        cores = (server.core for server in self._cores.servers.values())
+        return max(cores, key=lambda core: core.commit_index).membership
 
     def _why_unobserved(self, host: str) -> str | None:
         process = self._loop.running[host]
@@ -337,6 +377,8 @@ class DriverObserver(Observer):
             self._fail("AnswerEveryRequest", f"{process.host} has never answered {request}, which came at {at:.2f} s")
         for core in self._lagging(calm_at):
             behind = f"{core.node_id} has applied only {core.last_applied} of {len(self._log)} entries"
+            if core.node_id in self._latest_membership().learners:
+                behind = f"the learner {behind}"
             self._fail("CatchUp", f"{behind}, even without faults from {calm_at:.2f} s to {end:.4g} s")
         if self._waits_with_more >= MIN_CHANCES and not self._has_called_again:
             text = f"`has_more` was true {self._waits_with_more} times, but no call has come without a new input"
@@ -370,6 +412,33 @@ def _also_observed(core: RaftCore, observe: Callable[..., None]) -> Generator[No
         yield
     finally:
         core.observer = own
+
+
+def _wait_for_new_voters(core: RaftCore) -> None:
+    """Let a leader delay a change until all new voters have caught up, as it would if it needed them for a quorum."""
+    can_serve = core.can_serve
+
+    def can_serve_with_all(servers: Collection[str], membership: Membership) -> bool:
+        return can_serve(servers, membership) and (membership.voters - core.membership.voters).issubset(servers)
+
+    core.can_serve = can_serve_with_all
+
+
+def _list_files(process: Program) -> object:
+    """Return a value that an append or a rename changes. Reading the files at each write would be too slow."""
+    statuses = {path: path.lstat() for path in Path(process.folder).rglob("*")}
+    return {path: (status.st_ino, status.st_size) for path, status in statuses.items()}
+
+
+def _keys_in(state: Any) -> set[tuple[object, ...]]:
+    """Return the path of each key in the dictionaries and sets of a state."""
+    if isinstance(state, set | frozenset):
+        return {(key,) for key in state}
+    if isinstance(state, Mapping):
+        return {(key, *path) for key, value in state.items() for path in ((), *_keys_in(value))}
+    if isinstance(state, list | tuple):
+        return {(index, *path) for index, value in enumerate(state) for path in _keys_in(value)}
+    return set()
 
 
 def _commands_in(values: Iterable[object]) -> list[str]:

@@ -20,7 +20,7 @@ from ..fault_tests.names import CRASH, PARTITION
 from .host_loop import HostLoop
 from .network import HostNetwork
 from .observer import Observer
-from .plan import AIMED_SHARE, AT_SEND, FAULTY_SHARE, GIVE_UP, POWER_LOSS, TWINS, WRITES, Fault
+from .plan import AIMED_SHARE, ALL_WRITES, AT_SEND, FAULTY_SHARE, GIVE_UP, POWER_LOSS, TWINS, Fault
 
 POLLS = 1000
 """A wait for an election polls the leader this many times before it gives up."""
@@ -84,7 +84,7 @@ class Injector:
         """
         waiting = [fault for fault in self._aimed if fault.write in writes and host in fault.hosts]
         waiting = [fault for fault in waiting if has_messages or fault.moment != AT_SEND]
-        fault = max(waiting, key=lambda fault: WRITES.index(fault.write), default=None)
+        fault = max(waiting, key=lambda fault: ALL_WRITES.index(fault.write), default=None)
         if fault is None or self._loop.now > self.postponed_seconds + self._plan.seconds * AIMED_SHARE:
             return None
         self._aimed.remove(fault)
@@ -168,7 +168,7 @@ class Injector:
         elif fault.kind in (CRASH, POWER_LOSS) and not process.is_dead:
             self._record_start(fault, fault.hosts)
             damaged = loop.crash(process, loses_power=fault.kind == POWER_LOSS)
-            self._observer.crashed(process.host)
+            self._observer.crashed(process.host, has_lost_writes=bool(damaged))
             self._end_later(fault, lambda: loop.start(process.host))
             if process.jobs:
                 moment += " with work pending in an executor"

@@ -214,7 +214,7 @@ class Observer:
         """Return the number of a host's changes so far, or only of those of a Raft's term, vote or role."""
         return self._elections[host] if only_votes and self._plan.sees_raft else self._changes[host]
 
-    def crashed(self, host: str) -> None:
+    def crashed(self, host: str, *, has_lost_writes: bool) -> None:
         self.calls.crashed(host)
         if self._states.pop(host, None) is not None:
             self._record_states(host, None)

@@ -36,6 +36,10 @@ FAULTY_SHARE = 0.65
 RARE_WRITES = ("the leader's snapshot", "a truncation")
 WRITES = ("entries", "a term or a vote", "its own snapshot", *RARE_WRITES)
 """The kinds of writes that a `RaftCore` asks for, from the most common to the rarest."""
+NEW_MEMBERS = "the leader's change of the members"
+MISSED_MEMBERS = "a snapshot with other members"
+ALL_WRITES = (*WRITES, NEW_MEMBERS, MISSED_MEMBERS)
+AT_START = -3
 AT_FAILED_SYNC = -2
 AT_SEND = -1
 AT_END = 0
@@ -67,9 +71,9 @@ class Fault:
     deposes: bool = False
     """True for a partition that cuts off the leader, and whose `seconds` begin when another one is elected."""
     write: str = ""
-    """One of WRITES, for a crash of the first of `hosts` whose driver makes such a write, or else empty."""
+    """One of ALL_WRITES, for a crash of the first of `hosts` whose driver makes such a write, or else empty."""
     moment: int = 0
-    """When that crash strikes: AT_SEND, AT_END, AT_FAILED_SYNC, or after this many changes of the files."""
+    """When that crash strikes: AT_START, AT_SEND, AT_END, AT_FAILED_SYNC, or after this many changes of the files."""
 
 
 def identity(host: str) -> str:
@@ -125,7 +129,7 @@ def _draw_give_ups(plan: Plan, kinds: Sequence[str]) -> Iterator[Fault]:
 def _draw_aimed(plan: Plan, kinds: Sequence[str]) -> Iterator[Fault]:
     """Yield crashes for a driver's writes of each kind: at its next send, in the middle, and right afterwards.
 
-    One more follows a sync that fails.
+    One more follows a sync that fails. Two let a follower learn of new members from a snapshot, and restart with it.
     """
     crashes = [kind for kind in (CRASH, POWER_LOSS) if kind in kinds]
     if not (plan.has_model and crashes):
@@ -140,6 +144,9 @@ def _draw_aimed(plan: Plan, kinds: Sequence[str]) -> Iterator[Fault]:
             yield Fault(
                 0, kind, tuple(hosts), at, plan.seconds * draw.choice((0.001, 0.025)), write=write, moment=moment
             )
+    if plan.has_learners:  # In other runs, a change may need all old voters.
+        yield Fault(0, crashes[0], tuple(plan.replicas), 0, plan.seconds / 4, write=NEW_MEMBERS, moment=AT_START)
+    yield Fault(0, crashes[0], tuple(plan.replicas), 0, plan.seconds / 1000, write=MISSED_MEMBERS, moment=AT_END)
     if POWER_LOSS in crashes:
         at = plan.seconds * draw.uniform(0, FAULTY_SHARE)
         yield Fault(0, POWER_LOSS, tuple(plan.replicas), at, plan.seconds / 40, write=WRITES[0], moment=AT_FAILED_SYNC)
@@ -242,6 +249,11 @@ class Plan:
         """Return True for a Raft that has a majority without its leader."""
         return self.open_spec == RAFT and len(self.replicas) >= 3
 
+    @property
+    def has_learners(self) -> bool:
+        """Return True if the cores keep each new voter as a learner until it has caught up, even without need."""
+        return self.has_model and self.seed % 2 == 1
+
     def with_twins(self, names: Collection[str]) -> list[str]:
         """Return some hosts and their second copies."""
         return [*names, *(name + TWIN_SUFFIX for name in names if name in self.twins)]
@@ -267,7 +279,9 @@ class Record:
     """The number of reads that have returned."""
     has_read_command: bool = False
     unnoticed: set[str] = field(default_factory=set)
-    """The mistakes in applying commands that would not have changed the value of `model`."""
+    """The mistakes of a state machine that the run's commands would not have shown, each with its cure."""
+    has_loaded_snapshot: bool = False
+    """True if a core has restarted with a snapshot."""
     refused_reads: Counter[str] = field(default_factory=Counter)
     """The exceptions that `read` has raised."""
     faulty: dict[str, object] = field(default_factory=dict)

@@ -57,10 +57,14 @@ class Disk:
 
 
 def execute(store, command):
-    """Carry out `key=value` or `key+=value`."""
-    target, _, value = command.decode(errors="replace").partition("=")
-    key = target.removesuffix("+")
-    store[key] = value if key == target else store.get(key, "") + value
+    """Carry out each line of a command: `key=value`, `key+=value`, or just `key`, which deletes it."""
+    for line in command.decode(errors="replace").split("\n"):
+        target, has_value, value = line.partition("=")
+        key = target.removesuffix("+")
+        if has_value:
+            store[key] = value if key == target else store.get(key, "") + value
+        else:
+            store.pop(key, None)
 
 
 def write_frame(writer, data):
@@ -193,7 +197,7 @@ if __name__ == "__main__":
     match sys.argv[1:]:
         case ["serve", name] if name in read_cluster():
             asyncio.run(Server(name).serve())
-        case ["set" | "append" as verb, key, value] if "=" not in key and "+" not in key:
+        case ["set" | "append" as verb, key, value] if "=" not in key and "+" not in key and "\n" not in key + value:
             print(asyncio.run(ask(SET + f"{key}{'=' if verb == 'set' else '+='}{value}".encode())))
         case ["get", key]:
             print(asyncio.run(ask(GET + key.encode())))

@@ -2,6 +2,7 @@
 
 import asyncio
 import json
+import random
 
 import comitia
 from raft_driver import GET, SET, TRY_ANOTHER, Disk, execute, read_frame, write_frame
@@ -22,7 +23,9 @@ async def ask(server, request):
 
 
 async def propose(server, command):
-    return await ask(server, SET + f"x+= {command}".encode())
+    """Append the command to x, set one other key, and delete one."""
+    added, deleted = random.sample("klmnop", 2)
+    return await ask(server, SET + f"x+= {command}\n{added}=1\n{deleted}".encode())
 
 
 async def read(server):

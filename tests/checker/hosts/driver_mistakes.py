@@ -53,11 +53,22 @@ MISTAKES = {
     ),
     "restarts without its vote": (DURABILITY, IMPORT, ("20), durable)", "20), replace(durable, voted_for=None))")),
     "restarts with other peers": (
-        "PersistState",
+        "RestartAsCreated",
         ("peers = list(self.outboxes)", "peers = list(self.outboxes)[is_restart:]"),
     ),
     "does not load its snapshot": ("ApplyCommitted", (START, "{}")),
     "ignores restore": ("ApplyCommitted", ("if effects.restore:", "if False:")),
+    "merges a restore": (
+        "ApplyCommitted",
+        ("self.store = json.loads(effects.restore.data)", "self.store |= json.loads(effects.restore.data)"),
+    ),
+    "takes an empty log for a new server": (
+        "PersistState",
+        (
+            "durable = self.disk.load()",
+            "durable = self.disk.load()\n            durable = durable if durable.entries else DurableState()",
+        ),
+    ),
     "snapshots through the queue": (
         "ApplyCommitted",
         ("inputs.append(Compaction(", "asyncio.get_running_loop().call_later(0.1, self.inbox.put_nowait, Compaction("),

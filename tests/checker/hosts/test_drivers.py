@@ -15,6 +15,9 @@ from .driver_mistakes import MISTAKES
 pytestmark = pytest.mark.slow
 EXAMPLES = ROOT / "docs/examples"
 HERE = Path(__file__).parent
+OWN_MEMBERS = """replace(effects.persist, snapshot=replace(effects.restore, membership=old.membership))
+    if effects.restore and (old := self.store.load().snapshot) and len(old.membership.members) == 3
+    else effects.persist"""
 
 
 @pytest.fixture
@@ -77,9 +80,17 @@ def test_a_mistake_breaks_its_rule(hosts_with, mistake):
     [
         ("secrets.randbits(63)", "7", "NewNonce"),
         ("reply(answer, False)", "reply(answer, comitia.Refused())", "RefusalIsFinal"),
-        ('name in "abc":', 'name in "abc" or durable.entries:', "PersistState"),
+        ('name in "abc":', 'name in "abc" or durable.entries:', "RestartAsCreated"),
+        ("in messages:", "in [m for m in messages if m.dest not in self.core.membership.learners]:", "CatchUp"),
+        ("self.store.save, effects.persist)", f"self.store.save, {OWN_MEMBERS})", "PersistState"),
     ],
-    ids=["one nonce", "refuses undecided writes", "a joiner restarts as a founder"],
+    ids=[
+        "one nonce",
+        "refuses undecided writes",
+        "a joiner restarts as a founder",
+        "ignores learners",
+        "saves a snapshot with its own members",
+    ],
 )
 def test_a_mistake_of_the_other_driver_breaks_its_rule(right, wrong, rule):
     with pytest.raises(comitia.RunFailed) as caught:
@@ -102,6 +113,22 @@ def test_a_test_without_snapshots_is_inconclusive_and_a_blind_model_is_named():
     with pytest.raises(comitia.RunFailed, match="left_out snapshots"):
         hosts.check(2)
     assert "applied twice, since `model` returns the same" in replace(hosts, accept=["left_out snapshots"]).check(2)
+
+
+@pytest.mark.full
+def test_commands_that_never_delete_are_named():
+    fields = {"state": lambda server: dict.fromkeys(server.words), "model": dict.fromkeys, "seconds": 4}
+    assert "let commands delete keys too" in udp_hosts(**fields).replay(2)
+
+
+@pytest.mark.full
+def test_a_lone_server_tests_its_snapshots_by_restarts():
+    hosts = udp_hosts("Journal", 'set("abc") - {name}', "()", names="a")
+    source = Path("udp_driver.py").read_text(encoding="utf-8")
+    Path("udp_driver.py").write_text(source.replace("if is_due and", "if False and"), encoding="utf-8")
+    assert "no error found" in hosts.check([1, 3])
+    with pytest.raises(comitia.RunFailed, match="never restarted with a snapshot"):
+        replace(hosts, faults=["pause"], seconds=3).check(2)
 
 
 @pytest.mark.parametrize(

@@ -41,7 +41,8 @@ class Server(asyncio.DatagramProtocol):
 
     def tick(self):
         self.inbox.put_nowait(Tick())
-        if self.core.leader == self.core.node_id and "d" not in self.core.membership.voters:
+        is_due = self.core.leader == self.core.node_id and self.core.log.snapshot_index > 0
+        if is_due and "d" not in self.core.membership.voters and not self.core.delayed_membership:
             self.inbox.put_nowait(Change(Membership(frozenset("abcd"))))
         asyncio.get_running_loop().call_later(0.04, self.tick)
 
