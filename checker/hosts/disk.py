@@ -4,7 +4,8 @@ A power loss takes each file back to its last sync, and empties a file that has 
 Some files are synced by means that Python cannot see. They lose nothing, so that no correct program is blamed. That
 includes each file that Python has not opened for writing, since native code must have written it.
 
-A `StrictDisk` loses more. It is for the stores of our cores, whose manual says what they must survive.
+A `StrictDisk` also takes each folder and each database back to its last sync. It is for the stores of our cores, whose
+manual says what they must survive.
 """
 
 from __future__ import annotations
@@ -13,25 +14,54 @@ import errno
 import os
 import re
 import shutil
-import stat
 from collections.abc import Callable, Iterator
-from dataclasses import dataclass
+from copy import deepcopy
+from dataclasses import dataclass, field
 from pathlib import Path
 
 SQLITE_HEADER = b"SQLite format 3\0"
 SQLITE_SUFFIX = re.compile(r"-(wal|shm|journal)$")
-Contents = dict[Path, bytes]
-"""The files of a folder, by their relative paths."""
+SYNCHRONOUS_NORMAL = 1
+ROOT = Path()
+Contents = dict[Path, bytes | Path | None]
+"""All below a folder, by relative paths: the data of a file, the target of a symbolic link, or None for a folder."""
 
 
-@dataclass
-class _File:
-    descriptor: int
-    """The file stays open, so that no other file gets its inode."""
-    synced: bytes = b""
+@dataclass(eq=False)
+class _Inode:
+    """A file or a folder."""
+
+    synced: bytes | None
+    """A file's data at its last sync, or None for a folder."""
+    names: dict[str, _Inode | Path] = field(default_factory=dict)
+    """A folder's entries at its last sync."""
     is_opened: bool = False
     """True if Python has opened the file for writing. Otherwise all of it is durable."""
+    is_named: bool = False
+    """True if Python has created, renamed or deleted it. Otherwise its name is durable."""
     is_exempt: bool = False
+    is_mapped: bool = False
+
+
+@dataclass(frozen=True)
+class _Unsynced:
+    """A database and its log or journal, before the first commit that SQLite has not synced."""
+
+    files: Contents
+    syncs_checkpoints: bool
+
+
+@dataclass(frozen=True)
+class Image:
+    """A disk as a crash leaves it: unsynced writes survive, but stay unsynced. Without inodes, all is durable."""
+
+    contents: Contents
+    inodes: dict[Path, _Inode] = field(default_factory=dict)
+    databases: dict[Path, _Unsynced | None] = field(default_factory=dict)
+
+    @property
+    def is_durable(self) -> bool:
+        return not self.inodes
 
 
 class Disk:
@@ -39,189 +69,270 @@ class Disk:
 
     def __init__(self, folder: Path) -> None:
         self.folder = folder
-        self._files: dict[int, _File] = {}
+        self._inodes: dict[int, _Inode] = {}
+        self._descriptors: dict[int, int] = {}
+        """Each inode stays open, so that no other file gets its number."""
         self._created: set[Path] = set()
         """The paths that Python has been about to create, and whose inodes are not yet known."""
+        self._databases: dict[Path, _Unsynced | None] = {}
+        """The databases that have had a commit, by their relative paths. Only a `StrictDisk` learns of them."""
 
     def will_write(self, path: Path) -> None:
-        """Note that Python is about to open a file for writing."""
-        if not path.is_file():
+        """Note that Python is about to open a file for writing, or to create a folder."""
+        if not path.exists():
             self._created.add(path)
-        elif path not in self._created and not (file := self._track(path)).is_opened:
+        elif path.is_file() and path not in self._created and not (file := self._track(path)).is_opened:
             file.synced = path.read_bytes()
             file.is_opened = True
 
-    def writes_to(self, descriptor: int) -> None:
-        """Note that Python has opened a file for writing, by a path that is not known."""
-        if file := self._find(descriptor):
-            file.is_opened = True
-
-    def find_created(self) -> None:
-        """Track the files that Python has created. Call this before any name changes."""
-        self._forget_deleted()
-        while self._created:
-            if (path := self._created.pop()).is_file():
-                self._track(path).is_opened = True
-
-    def will_rename(self, *paths: Path) -> None:
-        """Note that Python is about to rename a file from one path to another."""
-
-    def will_remove(self, path: Path) -> None:
-        """Note that Python is about to delete a file."""
-
-    def will_change_database(self, path: Path, synchronous: str) -> None:
-        """Note that SQLite is about to change a database, with this setting of `PRAGMA synchronous`."""
+    def will_change_name(self, path: Path) -> None:
+        """Note that Python is about to rename, replace, link or delete a file or a folder."""
+        self._find_created()
+        if path != self.folder and _has_inode(path) and not (inode := self._track(path)).is_named:
+            inode.is_named = True
+            self._track(path.parent).names[path.name] = inode
+            if path.is_file() and not inode.is_opened:
+                inode.synced = path.read_bytes()
 
     def sync(self, descriptor: int) -> None:
-        self._forget_deleted()
-        if file := self._find(descriptor):
-            file.synced = os.pread(file.descriptor, os.fstat(file.descriptor).st_size, 0)
+        if path := self.path_of(descriptor):
+            self._sync(path)
 
     def sync_all(self) -> None:
-        self._forget_deleted()
         for path in self._paths():
-            self._track(path).synced = path.read_bytes()
+            self._sync(path)
 
-    def exempt(self, descriptor: int) -> None:
+    def exempt(self, descriptor: int, *, is_mapped: bool = False) -> None:
         """Count all writes to a file as durable, until the program ends."""
-        self._forget_deleted()
-        if file := self._find(descriptor):
+        self._find_created()
+        if path := self.path_of(descriptor):
+            file = self._track(path)
             file.is_exempt = True
+            file.is_mapped |= is_mapped
+
+    def path_of(self, descriptor: int) -> Path | None:
+        """Return the path of a program's descriptor, or None if it is no file or folder of this disk."""
+        status = os.fstat(descriptor)
+        return next((path for path in self._paths() if os.path.samestat(path.stat(), status)), None)
 
     def crash(self, copy: Path, *, loses_power: bool) -> list[str]:
-        """Go on with `copy`, which will replace the folder. Return the names of the files that lose data.
-
-        Without a power loss, unsynced data survives, but stays unsynced.
-        """
-        current = self.contents()
-        durable = self.after_power_loss() if loses_power else self._synced_contents()
-        self.close()
-        names = sorted(current.keys() | durable.keys())
-        damaged = [name for name in names if loses_power and current.get(name) != durable.get(name)]
+        """Go on with `copy`, which will replace the folder. Return the names of the files that lose data."""
+        if not loses_power:
+            self.resume(copy, self.image())
+            return []
+        current, durable = self.contents(), self.after_power_loss()
+        damaged = sorted({name for name, _ in current.items() ^ durable.items()})
+        for name in reversed(damaged):
+            if name in current:  # It is not overwritten, since it may be read-only.
+                (os.rmdir if current[name] is None else os.unlink)(copy / name)
+        write_contents(copy, {name: durable[name] for name in damaged if name in durable})
         for name in damaged:
-            (copy / name).unlink(missing_ok=True)  # The file may be read-only.
-            if name in durable:
-                (copy / name).parent.mkdir(parents=True, exist_ok=True)
-                (copy / name).write_bytes(durable[name])
-                if name in current:
-                    shutil.copystat(self.folder / name, copy / name)
-        for name, data in durable.items():
-            file = self._track(copy / name)
-            file.synced = data
-            file.is_opened = (copy / name).read_bytes() != data
+            if isinstance(current.get(name), bytes) and isinstance(durable.get(name), bytes):
+                shutil.copystat(self.folder / name, copy / name)
+        self.resume(copy, Image(durable))
         return list(map(str, damaged))
 
+    def image(self) -> Image:
+        self._find_created()
+        live = {path.relative_to(self.folder): self._track(path) for path in self._paths()}
+        inodes, contents = deepcopy(live), self.contents()
+        for name, inode in inodes.items():
+            if inode.synced is not None:
+                inode.synced = self._synced_data(self.folder / name)
+                inode.is_opened = inode.synced != contents[name]
+                inode.is_exempt = inode.is_mapped = False
+        return Image(contents, inodes, dict(self._databases))
+
+    def resume(self, folder: Path, image: Image) -> None:
+        """Forget all else, and go on from an image, whose contents `folder` has."""
+        self.close()
+        self._created.clear()
+        self._databases = dict(image.databases)
+        for name, inode in deepcopy(image.inodes).items():
+            self._track(folder / name, inode)
+        for name, entry in image.contents.items():
+            if isinstance(entry, Path) and image.is_durable:
+                self._track(folder / name.parent).names[name.name] = entry
+
     def close(self) -> None:
-        while self._files:
-            os.close(self._files.popitem()[1].descriptor)
+        self._inodes.clear()
+        while self._descriptors:
+            os.close(self._descriptors.popitem()[1])
 
     def contents(self) -> Contents:
         """Return the files as a crash would leave them now."""
-        return {path.relative_to(self.folder): path.read_bytes() for path in self._paths()}
+        return self._read(Path.read_bytes)
 
     def after_power_loss(self) -> Contents:
         """Return the files as a power loss would leave them now."""
-        return self._synced_contents()
+        self._find_created()
+        return self._read(self._synced_data)
 
-    def _synced_contents(self) -> Contents:
-        self.find_created()
-        return {path.relative_to(self.folder): self._durable(path) for path in self._paths()}
+    def _read(self, read_file: Callable[[Path], bytes]) -> Contents:
+        contents: Contents = {}
+        for path in sorted(self.folder.rglob("*")):
+            name = path.relative_to(self.folder)
+            if path.is_symlink():
+                contents[name] = path.readlink()
+            elif path.is_file():
+                contents[name] = read_file(path)
+            elif path.is_dir():
+                contents[name] = None
+        return contents
 
-    def _durable(self, path: Path) -> bytes:
+    def _sync(self, path: Path) -> None:
+        self._find_created()
+        inode = self._track(path)
+        if inode.synced is None:
+            entries = self._entries(path).items()
+            inode.names = {name: entry for name, entry in entries if isinstance(entry, Path) or entry.is_named}
+        else:
+            inode.synced = path.read_bytes()
+            if (database := _database_of(path.relative_to(self.folder))) in self._databases:
+                self._databases[database] = None
+
+    def _entries(self, folder: Path) -> dict[str, _Inode | Path]:
+        paths = (path for path in sorted(folder.iterdir()) if path.is_symlink() or _has_inode(path))
+        return {path.name: path.readlink() if path.is_symlink() else self._track(path) for path in paths}
+
+    def _synced_data(self, path: Path) -> bytes:
         file = self._track(path)
         can_lose = file.is_opened and not file.is_exempt and not _belongs_to_sqlite(path)
-        return file.synced if can_lose else path.read_bytes()
+        return (file.synced or b"") if can_lose else path.read_bytes()
 
     def _paths(self) -> Iterator[Path]:
-        return (path for path in sorted(self.folder.rglob("*")) if path.is_file() and not path.is_symlink())
+        return filter(_has_inode, [self.folder, *sorted(self.folder.rglob("*"))])
 
-    def _find(self, descriptor: int) -> _File | None:
-        """Return the file of a program's descriptor, or None if it is no regular file in the folder."""
-        status = os.fstat(descriptor)
-        return next((self._track(path) for path in self._paths() if os.path.samestat(path.stat(), status)), None)
+    def _track(self, path: Path, inode: _Inode | None = None) -> _Inode:
+        number = path.stat().st_ino
+        if number not in self._inodes:
+            self._descriptors[number] = os.open(path, os.O_RDONLY)
+            self._inodes[number] = inode or _Inode(None if path.is_dir() else b"")
+        return self._inodes[number]
 
-    def _track(self, path: Path) -> _File:
-        inode = path.stat().st_ino
-        if inode not in self._files:
-            self._files[inode] = _File(os.open(path, os.O_RDONLY))
-        return self._files[inode]
-
-    def _forget_deleted(self) -> None:
-        for inode, file in list(self._files.items()):
-            if not os.fstat(file.descriptor).st_nlink:
-                os.close(self._files.pop(inode).descriptor)
+    def _find_created(self) -> None:
+        """Track what Python has created, and forget what is deleted. Call this before any name changes."""
+        for number, descriptor in list(self._descriptors.items()):
+            if not os.fstat(descriptor).st_nlink:
+                os.close(self._descriptors.pop(number))
+                del self._inodes[number]
+        while self._created:
+            if _has_inode(path := self._created.pop()):
+                inode = self._track(path)
+                inode.is_opened = inode.is_named = True
 
 
 class StrictDisk(Disk):
-    """A disk whose power loss also tears an unsynced append, and undoes unsynced renames and commits of SQLite."""
+    """A disk whose power loss takes each file, folder and database back to its last sync, but for half of an append."""
 
     def __init__(self, folder: Path) -> None:
         super().__init__(folder)
         self.on_failure: Callable[[], None] | None = None
-        """If set, the next sync fails, after calling this."""
-        self._before_renames: dict[Path, bytes | None] = {}
-        """The files whose names have changed since a folder was synced, as they were before. None means absent."""
-        self._before_commits: dict[Path, dict[Path, bytes | None]] = {}
-        """The files that a power loss puts back, for each database. There are none once it has had a synced change."""
-
-    def will_rename(self, *paths: Path) -> None:
-        for path in paths:
-            if not path.is_dir():
-                self._before_renames.setdefault(path, self._durable(path) if path.is_file() else None)
-
-    def will_remove(self, path: Path) -> None:
-        if self._before_renames:  # Names change in order, so this cannot outlast an earlier rename.
-            self.will_rename(path)
-
-    def will_change_database(self, path: Path, synchronous: str) -> None:
-        log, index, journal = (Path(f"{path}-{suffix}") for suffix in ("wal", "shm", "journal"))
-        if synchronous in ("off", "0"):
-            if path not in self._before_commits:
-                files = {file: file.read_bytes() if file.is_file() else None for file in (path, log, journal)}
-                self._before_commits[path] = {**files, index: None}
-        elif synchronous in ("normal", "1") and log.is_file():  # Only checkpoints are synced.
-            self._before_commits.setdefault(path, {log: None, index: None})
-        else:
-            self._before_commits[path] = {}
+        """If set, the next sync or commit fails, after calling this."""
+        self._committed: set[Path] = set()
+        """The databases that have had a commit since `unobserved` was called."""
 
     def sync(self, descriptor: int) -> None:
+        self._fail_if_asked()
+        super().sync(descriptor)
+
+    def will_commit(self, path: Path, synchronous: int, has_log: bool) -> None:
+        """Note that SQLite is about to commit, with this `PRAGMA synchronous`. Raise OSError if that is to fail."""
+        self._fail_if_asked()
+        name = path.relative_to(self.folder)
+        self._committed.add(name)
+        if synchronous and name not in self._databases:  # SQLite syncs the folder when it creates a journal or a log.
+            self._sync(path.parent)
+        syncs_checkpoints = has_log and synchronous == SYNCHRONOUS_NORMAL
+        if synchronous and not syncs_checkpoints:
+            self._databases[name] = None
+        elif not self._databases.get(name):
+            names = (Path(f"{name}{suffix}") for suffix in ("", "-wal", "-journal"))
+            files: Contents = {one: (self.folder / one).read_bytes() for one in names if (self.folder / one).is_file()}
+            self._databases[name] = _Unsynced(files, syncs_checkpoints)
+
+    def unobserved(self, before: Contents) -> list[str]:
+        """Name the files that have changed since `before`, by means whose syncs are not seen."""
+        self._find_created()
+        committed, self._committed = self._committed, set()
+        names = []
+        for name, data in self.contents().items():
+            if isinstance(data, bytes) and data != before.get(name, b"") and _database_of(name) not in committed:
+                file = self._track(self.folder / name)
+                if not file.is_opened or file.is_mapped or _belongs_to_sqlite(self.folder / name):
+                    names.append(str(name))
+        return names
+
+    def crash(self, copy: Path, *, loses_power: bool) -> list[str]:
+        self.on_failure = None
+        return super().crash(copy, loses_power=loses_power)
+
+    def after_power_loss(self) -> Contents:
+        self._find_created()
+        paths = {self._track(path): path for path in self._paths()}
+        return self._undo_commits(dict(self._synced_tree(ROOT, self._track(self.folder), paths)))
+
+    def after_early_metadata(self) -> Contents:
+        """Return the files after a power loss that keeps all names and lengths, but only half of an append's data."""
+        self._find_created()
+        return self._undo_commits(self._read(lambda path: self._torn_data(path, keeps_length=True)))
+
+    def _fail_if_asked(self) -> None:
         on_failure, self.on_failure = self.on_failure, None
         if on_failure is not None:
             on_failure()
             raise OSError(errno.EIO, os.strerror(errno.EIO))
-        super().sync(descriptor)
-        if stat.S_ISDIR(os.fstat(descriptor).st_mode):
-            self._before_renames.clear()
 
-    def sync_all(self) -> None:
-        super().sync_all()
-        self._before_renames.clear()
-        self._before_commits.clear()
+    def _synced_tree(
+        self, name: Path, folder: _Inode, paths: dict[_Inode, Path]
+    ) -> Iterator[tuple[Path, bytes | Path | None]]:
+        current = self._entries(paths[folder]) if folder in paths else {}
+        native = {key: entry for key, entry in current.items() if isinstance(entry, _Inode) and not entry.is_named}
+        for key, entry in sorted((folder.names | native).items()):
+            if isinstance(entry, Path):
+                yield name / key, entry
+            elif entry.synced is None:
+                yield name / key, None
+                yield from self._synced_tree(name / key, entry, paths)
+            else:
+                yield name / key, self._torn_data(paths[entry]) if entry in paths else entry.synced
 
-    def crash(self, copy: Path, *, loses_power: bool) -> list[str]:
-        self.on_failure = None
-        damaged = super().crash(copy, loses_power=loses_power)
-        if loses_power:
-            self._before_renames.clear()
-        return damaged
+    def _torn_data(self, path: Path, *, keeps_length: bool = False) -> bytes:
+        synced, data = self._synced_data(path), path.read_bytes()
+        if not data.startswith(synced):
+            return synced
+        torn = data[: (len(synced) + len(data)) // 2]
+        return torn.ljust(len(data), b"\0") if keeps_length else torn
 
-    def after_power_loss(self) -> Contents:
-        files = self._synced_contents()
-        for name, data in self.contents().items():
-            if data.startswith(files[name]):
-                files[name] = data[: (len(files[name]) + len(data)) // 2]
-        for earlier in (self._before_renames, *self._before_commits.values()):
-            for path, old_data in earlier.items():
-                name = path.relative_to(self.folder)
-                if old_data is None:
-                    files.pop(name, None)
-                else:
-                    files[name] = old_data
-        return files
+    def _undo_commits(self, contents: Contents) -> Contents:
+        for name, unsynced in self._databases.items():
+            if unsynced and name in contents:
+                has_checkpoint = unsynced.syncs_checkpoints and contents[name] != unsynced.files.get(name)
+                files = {name: contents[name]} if has_checkpoint else unsynced.files
+                contents = {other: data for other, data in contents.items() if _database_of(other) != name} | files
+        return contents
+
+
+def write_contents(folder: Path, contents: Contents) -> None:
+    for name, entry in sorted(contents.items()):
+        if entry is None:
+            (folder / name).mkdir()
+        elif isinstance(entry, Path):
+            (folder / name).symlink_to(entry)
+        else:
+            (folder / name).write_bytes(entry)
+
+
+def _has_inode(path: Path) -> bool:
+    return (path.is_file() or path.is_dir()) and not path.is_symlink()
+
+
+def _database_of(path: Path) -> Path:
+    return Path(SQLITE_SUFFIX.sub("", str(path)))
 
 
 def _belongs_to_sqlite(path: Path) -> bool:
-    database = Path(SQLITE_SUFFIX.sub("", str(path)))
+    database = _database_of(path)
     if not database.is_file():
         return False
     with database.open("rb") as file:

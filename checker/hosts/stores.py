@@ -4,23 +4,32 @@ from __future__ import annotations
 
 import asyncio
 import inspect
-import sys
 import tempfile
 from collections.abc import Callable, Generator, Iterable, Sequence
 from contextlib import closing, contextmanager
 from pathlib import Path
-from types import FrameType
 from typing import Any
 
 from ...model.diagnostics import require_posix
-from .disk import Contents, StrictDisk
+from .crash_points import CrashPoints
+from .disk import Contents, Image, StrictDisk, write_contents
 from .durable import difference, interrupted
 from .stories import STORIES
-from .syncs import WRITING_CALLS, track_syncs
+from .syncs import DISK_LOCK
 
 NEW = "in an empty folder"
 NO_FILES = "the store has written nothing to its folder; if it keeps its data elsewhere, pass `crashes=False`"
-SYNC_HINT = "hint: before `save` returns, flush and fsync each file, and fsync the folder after a rename"
+SYNC_HINT = "hint: before `save` returns, flush and fsync each file, and fsync each folder whose names have changed"
+LOAD_HINT = "hint: before `load` returns, fsync the files that it has read, and their folders"
+UNOBSERVED = (
+    "inconclusive: the suite cannot see whether {write} is atomic and durable, since it {reason}\n"
+    "hint: pass `crashes=False` to test only restarts"
+)
+UNSEEN_WRITE = (
+    "changes {files} through native code, a memory map or another process, "
+    "or through `sqlite3` without a journal or with a trace callback"
+)
+UNSEEN_SYNC = "calls an `fsync` that is no attribute of a module"
 
 
 def check_store(protocol: str, open_store: Callable[[Path], Any], *, crashes: bool = True) -> None:
@@ -39,11 +48,13 @@ def check_store(protocol: str, open_store: Callable[[Path], Any], *, crashes: bo
     story = tell_story()
     with tempfile.TemporaryDirectory(prefix="comitia-") as root, closing(asyncio.Runner()) as runner:
         suite = _Suite(open_store, Path(root).resolve(), runner, new_state())
-        for check in (suite.reopen_each_time, suite.crash_each_time) if crashes else (suite.reopen_each_time,):
-            for server, persists in story.items():
-                check(server, persists)
+        for server, persists in story.items():
+            suite.reopen_each_time(server, persists)
         if crashes:
-            suite.fail_sync(*next(iter(story.items())))
+            with suite.points.tracking():
+                for server, persists in story.items():
+                    suite.crash_each_time(server, persists)
+                suite.fail_sync(*next(iter(story.items())))
 
 
 class _Suite:
@@ -52,6 +63,7 @@ class _Suite:
         self._root = root
         self._runner = runner
         self._new_state = new_state
+        self.points = CrashPoints()
 
     def reopen_each_time(self, server: str, persists: Sequence[Any]) -> None:
         """Give each write to a store that has just been opened."""
@@ -69,58 +81,93 @@ class _Suite:
     def crash_each_time(self, server: str, persists: Sequence[Any]) -> None:
         """Give all writes to one store. Start others from each state in which it leaves the disk."""
         __tracebackhide__ = True
-        disk = StrictDisk(self._new_folder({}))
         expected = self._new_state
         writes = []
-        with closing(disk), track_syncs(lambda: disk), self._opened(disk.folder, NEW, [expected]) as (store, _):
+        with self._mounted(Image({})) as disk, self._opened(disk.folder, NEW, [expected]) as (store, _):
             for number, persist in enumerate(persists, 1):
-                with _watching(disk) as during:
-                    self._call(_write_text(server, number, persist), store.save, persist)
-                writes.append((during, disk.contents(), disk.after_power_loss()))
+                write = _write_text(server, number, persist)
+                during = self._save_observed(disk, store, write, persist)
+                with DISK_LOCK:
+                    writes.append((write, during, disk.contents(), disk.after_power_loss()))
 
-        for number, (during, crashed, unpowered) in enumerate(writes, 1):
-            write = _write_text(server, number, persists[number - 1])
+        for number, (write, during, crashed, unpowered) in enumerate(writes, 1):
             possible = list(interrupted(expected, persists[number - 1]))
             expected = possible[0]
-            if not crashed:
+            later = persists[number:]
+            if not any(crashed.values()):
                 raise AssertionError(NO_FILES)
-            self._recover(crashed, f"after {write}, and a crash", [expected], persists[number:])
+            self._recover(Image(crashed), f"after {write}, and a crash", [expected], later)
             if unpowered != crashed:
-                self._recover(unpowered, f"after {write}, and a power loss", [expected], persists[number:], SYNC_HINT)
-            for fault, contents in during:
-                if contents != crashed:
-                    self._recover(contents, f"after {fault} during {write}", possible, persists[number - 1 :])
+                self._recover(Image(unpowered), f"after {write}, and a power loss", [expected], later, SYNC_HINT)
+            for fault, image in during:
+                if image.contents != crashed or not image.is_durable:
+                    self._recover(image, f"after {fault} during {write}", possible, persists[number - 1 :])
 
     def fail_sync(self, server: str, persists: Sequence[Any]) -> None:
         """Let the first write fail. The store must raise, unless it has made that write durable after all."""
         __tracebackhide__ = True
-        disk = StrictDisk(self._new_folder({}))
-        with closing(disk), track_syncs(lambda: disk), self._opened(disk.folder, NEW, [self._new_state]) as (store, _):
+        with self._mounted(Image({})) as disk, self._opened(disk.folder, NEW, [self._new_state]) as (store, _):
             disk.on_failure = lambda: None
             try:
-                with _watching(disk):
-                    self._call("", store.save, persists[0])
+                self._call("", store.save, persists[0])
             except AssertionError:
                 return
-            disk.on_failure = None
-            contents = disk.after_power_loss()
-        moment = f"after {_write_text(server, 1, persists[0])}, whose fsync has failed, and a power loss"
-        self._recover(contents, moment, [self._new_state.after(persists[0])], [], "hint: let `save` raise the error")
+            finally:
+                disk.on_failure = None
+            with DISK_LOCK:
+                image = Image(disk.after_power_loss())
+        moment = f"after {_write_text(server, 1, persists[0])}, whose fsync or commit has failed, and a power loss"
+        self._recover(image, moment, [self._new_state.after(persists[0])], [], "hint: let `save` raise the error")
+
+    def _save_observed(self, disk: StrictDisk, store: Any, write: str, persist: Any) -> list[tuple[str, Image]]:
+        """Save, and return the faults that could have interrupted it. Raise if they are not all known."""
+        __tracebackhide__ = True
+        with DISK_LOCK:
+            before = disk.contents()
+            disk.unobserved(before)  # Only the commits of this write count.
+        with self.points.recording() as during:
+            self._call(write, store.save, persist)
+        with DISK_LOCK:
+            files = disk.unobserved(before)
+        if files or self.points.has_unseen_sync:
+            reason = UNSEEN_WRITE.format(files=", ".join(files)) if files else UNSEEN_SYNC
+            raise AssertionError(UNOBSERVED.format(write=write, reason=reason))
+        return during
 
     def _recover(
-        self, contents: Contents, moment: str, possible: Sequence[Any], later: Sequence[Any], hint: str = ""
+        self, image: Image, moment: str, possible: Sequence[Any], later: Sequence[Any], hint: str = ""
     ) -> None:
-        """Start a store from some files. It must load one of the `possible` states, and go on with the next write."""
+        """Start a store from an image. It must load one of the `possible` states, keep it, and take the next write."""
         __tracebackhide__ = True
-        folder = self._new_folder(contents)
-        with self._opened(folder, moment, possible, hint) as (store, position):
+        next_state = None
+        with self._mounted(image) as disk, self._opened(disk.folder, moment, possible, hint) as (store, position):
+            with DISK_LOCK:
+                unpowered = image.contents if image.is_durable else disk.after_power_loss()
             # A store that has lost the interrupted write gets it again. No core would follow a part of it with all.
-            is_whole = len(possible) == 1 or position == 1
-            if not (later and is_whole):
-                return
-            self._call(f"{moment}, the next write", store.save, later[0])
-        with self._opened(folder, f"{moment}, another write and a restart", [possible[position].after(later[0])]):
-            pass
+            if later and (len(possible) == 1 or position == 1):
+                self._call(f"{moment}, the next write", store.save, later[0])
+                next_state = possible[position].after(later[0])
+        if next_state is not None:
+            with self._opened(disk.folder, f"{moment}, another write and a restart", [next_state]):
+                pass
+        # A core acts on what was loaded, so that must not be lost.
+        if unpowered != image.contents:
+            self._recover(
+                Image(unpowered), f"{moment}, a restart and a power loss", [possible[position]], [], LOAD_HINT
+            )
+
+    @contextmanager
+    def _mounted(self, image: Image) -> Generator[StrictDisk]:
+        """Yield a new disk with an image's contents, to which all writes are reported."""
+        disk = StrictDisk(self._new_folder(image.contents))
+        disk.resume(disk.folder, image)
+        self.points.disk = disk
+        try:
+            yield disk
+        finally:
+            with DISK_LOCK:
+                self.points.disk = None
+                disk.close()
 
     @contextmanager
     def _opened(self, folder: Path, moment: str, possible: Sequence[Any], hint: str = "") -> Generator[tuple[Any, int]]:
@@ -150,33 +197,8 @@ class _Suite:
 
     def _new_folder(self, contents: Contents) -> Path:
         folder = Path(tempfile.mkdtemp(dir=self._root))
-        for name, data in contents.items():
-            (folder / name).parent.mkdir(parents=True, exist_ok=True)
-            (folder / name).write_bytes(data)
+        write_contents(folder, contents)
         return folder
-
-
-@contextmanager
-def _watching(disk: StrictDisk) -> Generator[list[tuple[str, Contents]]]:
-    """Yield a list that receives each new state in which a crash or a power loss would leave the disk."""
-    seen: list[tuple[str, Contents]] = []
-
-    def watch(_frame: FrameType, event: str, function: Any) -> None:
-        if event != "c_return":
-            return
-        if function.__name__ in ("fsync", "fdatasync"):  # It was imported by name, before it was replaced.
-            disk.sync_all()
-        elif function.__name__ in WRITING_CALLS:
-            for fault, contents in ("a crash", disk.contents()), ("a power loss", disk.after_power_loss()):
-                if all(contents != earlier for _, earlier in seen):
-                    seen.append((fault, contents))
-
-    previous = sys.getprofile()
-    sys.setprofile(watch)
-    try:
-        yield seen
-    finally:
-        sys.setprofile(previous)
 
 
 def _write_text(server: str, number: int, persist: Any) -> str:

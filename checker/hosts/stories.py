@@ -125,6 +125,16 @@ def pbft_story() -> Story:
     first, second = (persist.slots[0] for persist in story["b"][-2:])
     slot = replace(second, pre_prepare=None, bodies=first.bodies + second.bodies)
     story["b"].append(replace(story["b"][-1], slots=(slot,)))
+
+    # The votes for a checkpoint arrive after the next one was taken, so slots remain below `last_checkpoint`.
+    late_votes.clear()
+    for _ in range(config.window):
+        play("x", drops=lambda content: isinstance(content, pbft.Checkpoint))
+        late_votes.extend(dropped)
+        if len(late_votes) > len(dropped) > 0:
+            break
+    network.extend(late_votes)
+    play("")
     return {name: story[name] for name in "bd"}  # The others write much the same as b.
 
 

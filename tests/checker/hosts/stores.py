@@ -10,12 +10,21 @@ from comitia.impl import pbft, raft
 from comitia.impl.codec import codec_for
 
 
+def sync_folder(folder):
+    descriptor = os.open(folder, os.O_RDONLY)
+    try:
+        os.fsync(descriptor)
+    finally:
+        os.close(descriptor)
+
+
 class Journal:
     """Appends each change to a file, with its length and a checksum."""
 
     def __init__(self, folder, protocol="raft"):
         self.codec, self.empty = codec_for(protocol), {"raft": raft, "pbft": pbft}[protocol].DurableState()
         self.file = (folder / "journal").open("a+b")
+        sync_folder(folder)  # with the journal's name
 
     def load(self):
         self.file.seek(0)
@@ -31,12 +40,61 @@ class Journal:
 
     def save(self, persist):
         record = self.codec.encode_persist(persist)
-        self.file.write(len(record).to_bytes(4) + zlib.crc32(record).to_bytes(4) + record)
+        self.file.write(framed(record))
         self.file.flush()
         os.fsync(self.file)  # of the record
 
     def close(self):
         self.file.close()
+
+
+class CompactedLog:
+    """Follows the manual's recipe for a write-ahead log, in a subfolder."""
+
+    def __init__(self, folder):
+        self.codec, self.log = codec_for("raft"), folder / "data" / "log"
+        self.log.parent.mkdir(exist_ok=True)
+        sync_folder(folder)  # with the subfolder's name
+
+    def load(self):
+        if not self.log.exists():
+            self.begin(raft.DurableState())
+        data, end, records = self.log.read_bytes(), 0, []
+        while body := data[end + 8 : end + 8 + int.from_bytes(data[end : end + 4])]:
+            if not data.startswith(framed(body), end):
+                break  # at a torn record
+            records.append(body)
+            end += 8 + len(body)
+        os.truncate(self.log, end)
+        append(self.log, b"")
+        sync_folder(self.log.parent)  # of what was read
+        self.durable = self.codec.decode_state(records[0])
+        for body in records[1:]:
+            self.durable = self.durable.after(self.codec.decode_persist(body))
+        return self.durable
+
+    def save(self, persist):
+        self.durable = self.durable.after(persist)
+        if persist.snapshot:
+            self.begin(self.durable)
+        else:
+            append(self.log, framed(self.codec.encode_persist(persist)))
+
+    def begin(self, durable):
+        append(self.log.with_name("new"), framed(self.codec.encode_state(durable)), "wb")
+        self.log.with_name("new").replace(self.log)
+        sync_folder(self.log.parent)  # after the rename
+
+
+def framed(body):
+    return len(body).to_bytes(4) + zlib.crc32(body).to_bytes(4) + body
+
+
+def append(path, data, mode="ab"):
+    with path.open(mode) as file:
+        file.write(data)
+        file.flush()
+        os.fsync(file)
 
 
 class Rows:

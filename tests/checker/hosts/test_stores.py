@@ -1,11 +1,20 @@
 """Tests `check_store` on correct stores, and on each with a mistake."""
 
+import asyncio
+import mmap
+import os
+import pickle
+import sqlite3
+import sys
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import closing
 from functools import partial
+from os import fsync
 from pathlib import Path
 
 import comitia
 import pytest
-from comitia.checker.hosts.stories import raft_story
+from comitia.checker.hosts.stories import STORIES, raft_story
 from comitia.impl.raft import DurableState, Membership
 
 from . import stores
@@ -50,9 +59,26 @@ MISTAKES = {
         "Journal",
         "os.fsync(self.file)  # of the record",
         "with __import__('contextlib').suppress(OSError): os.fsync(self.file)",
-        "whose fsync has failed",
+        "whose fsync or commit has failed",
     ),
-    "no checksum": ("Journal", "break", "pass", "a power loss during .* raises DecodeError"),
+    "no checksum": (
+        "Journal",
+        "zlib.crc32(record).to_bytes(4) != data[end + 4 : end + 8]",
+        "len(record) < int.from_bytes(data[end : end + 4])",
+        "a power loss during write",
+    ),
+    "no sync at a start": ("Journal", "os.fsync(self.file)  # of what was loaded", "", "a restart and a power loss"),
+    "an unsynced new file": ("Journal", "sync_folder(folder)  # with the j", "#", "write 1 .* and a power loss"),
+    "an unsynced new folder": ("CompactedLog", "sync_folder(folder)  # with the s", "#", "write 1 .* and a power loss"),
+    "syncs another folder": ("CompactedLog", ".parent)  # after", ".parent.parent)  #", "snapshot.* and a power loss"),
+    "hides a failed commit": (
+        "RaftRows",
+        'with self.database:\n            self.put("named", "term"',
+        'with __import__("contextlib").suppress(sqlite3.Error), self.database:\n            self.put("named", "term"',
+        "whose fsync or commit has failed",
+    ),
+    "deletes slots too early": ("PbftRows", '"<=", persist.stable.sequence', '"<=", persist.last_checkpoint', "slots`"),
+    "no journal": ("RaftRows", "= wal", "= off", "inconclusive: .* changes rows.db"),
     "keeps a torn record": ("Journal", "self.file.truncate(end)", "", "a power loss during .* another write"),
 }
 
@@ -63,16 +89,27 @@ MISTAKES = {
     [
         ("raft", stores.Journal),
         ("pbft", partial(stores.Journal, protocol="pbft")),
+        ("raft", stores.CompactedLog),
         ("raft", stores.RaftRows),
         ("pbft", stores.PbftRows),
     ],
-    ids=["raft-journal", "pbft-journal", "raft-rows", "pbft-rows"],
+    ids=["raft-journal", "pbft-journal", "raft-recipe", "raft-rows", "pbft-rows"],
 )
 def test_a_correct_store_passes(protocol, store):
     comitia.check_store(protocol, store)
 
 
-@pytest.mark.full(only=["two transactions", "unsynced commits", "hides a failure", "keeps a torn record"])
+@pytest.mark.full(
+    only=[
+        "two transactions",
+        "unsynced commits",
+        "hides a failure",
+        "hides a failed commit",
+        "keeps a torn record",
+        "deletes slots too early",
+        "unsynced log",
+    ]
+)
 @pytest.mark.parametrize("mistake", MISTAKES)
 def test_a_mistake_is_reported_with_its_step_and_field(mistake):
     name, right, wrong, report = MISTAKES[mistake]
@@ -81,6 +118,116 @@ def test_a_mistake_is_reported_with_its_step_and_field(mistake):
     exec(SOURCE.replace(right, wrong), names)
     with pytest.raises(AssertionError, match=report):
         comitia.check_store("pbft" if name == "PbftRows" else "raft", names[name])
+
+
+@pytest.fixture
+def short_story(monkeypatch):
+    monkeypatch.setitem(STORIES, "raft", (lambda: {"a": raft_story()["a"][:2]}, DurableState))
+
+
+def one_row(connect, *statements):
+    """Return a store that keeps its state in a row, and connects anew for each call."""
+
+    class OneRow:
+        def __init__(self, folder):
+            self.path = folder / "db"
+
+        def run(self, *statement):
+            with closing(connect(self.path)) as database, database:
+                for setting in (*statements, "create table if not exists t (k primary key, v)"):
+                    database.execute(setting)
+                return database.execute(*statement).fetchone()
+
+        def load(self):
+            row = self.run("select v from t")
+            return pickle.loads(row[0]) if row else DurableState()
+
+        def save(self, persist):
+            self.run("replace into t values (0, ?)", [pickle.dumps(self.load().after(persist))])
+
+    return OneRow
+
+
+@pytest.mark.parametrize(
+    "connect",
+    [sqlite3.connect, sqlite3.Connection, lambda path: sqlite3.dbapi2.connect(f"file:{path}?mode=rwc", uri=True)],
+    ids=["by name", "class", "uri"],
+)
+def test_the_settings_of_each_connection_count(short_story, connect):
+    comitia.check_store("raft", one_row(connect))
+    comitia.check_store("raft", one_row(connect, "pragma journal_mode = wal", "pragma synchronous = 1"))
+    with pytest.raises(AssertionError, match=r"write 1 .* and a power loss"):
+        comitia.check_store("raft", one_row(connect, "/* fast */ pragma synchronous = false"))
+
+
+def test_a_write_that_is_not_observed_is_inconclusive(short_story):
+    def connect(path):
+        database = sqlite3.connect(path)
+        database.set_trace_callback(len)
+        return database
+
+    class Mapped(stores.Journal):
+        def save(self, persist):
+            super().save(persist)
+            mmap.mmap(self.file.fileno(), 0).close()
+
+    class Hidden(stores.Journal):
+        def save(self, persist, sync=os.fsync):
+            super().save(persist)
+            sync(self.file)
+
+    for store in one_row(connect), Mapped, Hidden:
+        with pytest.raises(AssertionError, match=r"inconclusive: .* write 1 "):
+            comitia.check_store("raft", store)
+        comitia.check_store("raft", store, crashes=False)
+
+
+@pytest.mark.parametrize("is_old", [False, True], ids=["new thread", "old thread"])
+def test_a_store_is_interrupted_in_its_thread(short_story, is_old):
+    class Threaded(stores.CompactedLog):
+        write = stores.CompactedLog.begin
+
+        async def save(self, persist):
+            self.durable = self.durable.after(persist)
+            await asyncio.get_running_loop().run_in_executor(pool if is_old else None, self.write, self.durable)
+
+    class InPlace(Threaded):
+        def write(self, durable):
+            stores.append(self.log, stores.framed(self.codec.encode_state(durable)), "wb")
+
+    with ThreadPoolExecutor(1) as pool:
+        pool.submit(int).result()
+        comitia.check_store("raft", Threaded)
+        with pytest.raises(AssertionError, match="a crash during write 1"):
+            comitia.check_store("raft", InPlace)
+        assert pool.submit(sys.getprofile).result() is None
+
+
+def test_an_fsync_that_is_imported_by_name_syncs_only_its_file(short_story):
+    class ByName(stores.Journal):
+        def synced(self):
+            return self.file
+
+        def save(self, persist):
+            self.file.write(stores.framed(self.codec.encode_persist(persist)))
+            self.file.flush()
+            fsync(self.synced())
+
+    comitia.check_store("raft", ByName)
+    with Path("other").open("wb") as other, pytest.raises(AssertionError, match="and a power loss"):
+        comitia.check_store("raft", type("Other", (ByName,), {"synced": lambda _: other}))
+
+
+def test_empty_folders_and_links_survive(short_story):
+    class LaidOut(stores.Journal):
+        def __init__(self, folder):
+            if not (folder / "journal").exists():
+                (folder / "snapshots").mkdir()
+                (folder / "current").symlink_to("snapshots")
+            super().__init__(folder)
+            assert (folder / "current").is_dir()
+
+    comitia.check_store("raft", LaidOut)
 
 
 def test_a_store_elsewhere_is_only_reopened_and_may_be_async():
