@@ -85,6 +85,7 @@ from .messages import (
     TimeoutNow,
     VoteRequest,
     VoteResponse,
+    acknowledged_index_in,
     incarnations_in,
     is_command,
     is_for_transfer,
@@ -886,11 +887,15 @@ class RaftCore:
 
     def _shows_lost_entries(self, message: Message) -> bool:
         """Return True if the log lacks an entry that this server has acknowledged to its current leader."""
-        if not isinstance(message, AppendRequest) or not was_acknowledged(message) or self._is_stale(message):
+        if isinstance(message, AppendRequest):
+            lacks_entry = was_acknowledged(message) and not self._matches_previous(message)
+        else:
+            lacks_entry = isinstance(message, SnapshotRequest) and acknowledged_index_in(message) > self.log.last_index
+        if not lacks_entry or message.term < self.current_term:
             return False
         # An earlier server of this name may have acknowledged it.
         _, addressee = incarnations_in(message) or (0, 0)
-        return addressee == self.incarnation and not self._matches_previous(message)
+        return addressee == self.incarnation
 
     def _find_contradiction(self, message: Message) -> Refusal | None:
         """Return a refusal if a well-formed message contradicts one of Raft's guarantees (figure 3), or else None."""
@@ -1137,6 +1142,7 @@ class RaftCore:
                 len(snapshot.data),
                 flow.joined_at,
                 self._request_incarnations(peer),
+                self.match_index[peer],
             )
         )
         self._act("SendSnapshot", j=peer, n=snapshot.index)

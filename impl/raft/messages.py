@@ -187,6 +187,9 @@ class SnapshotRequest:
     """InstallSnapshot RPC, arguments (thesis, figure 5.3): one part of a snapshot of the log up to `last_index`.
 
     The snapshot has `total` bytes, and `data` begins at `offset`. For `joined_at` see `AppendRequest`.
+
+    `acknowledged_index` is the last index that the receiver has acknowledged in this term. If its log is shorter, it
+    has lost entries, which the snapshot would hide.
     """
 
     source: str
@@ -200,6 +203,7 @@ class SnapshotRequest:
     total: int
     joined_at: int = 0
     incarnations: Incarnations = field(default=None, compare=False, repr=False)
+    acknowledged_index: int = field(default=0, compare=False, repr=False, metadata={"takes_any_value": True})
 
 
 @dataclass(frozen=True, slots=True)
@@ -295,6 +299,12 @@ def joined_at_in(request: JoinRequest) -> int | None:
 def was_acknowledged(request: AppendRequest) -> bool:
     """Return `was_acknowledged`, which a pickled request may lack. Any value but True means False."""
     return getattr(request, "was_acknowledged", False) is True
+
+
+def acknowledged_index_in(request: SnapshotRequest) -> int:
+    """Return `acknowledged_index`, which a pickled request may lack. Any value but an index means 0."""
+    index = getattr(request, "acknowledged_index", 0)
+    return index if _is_number(index, 0) else 0
 
 
 def is_command(value: object) -> bool:

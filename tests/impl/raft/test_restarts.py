@@ -145,6 +145,26 @@ def test_a_follower_that_has_lost_entries_says_so_and_takes_no_part(config):
     assert short.step(request).refused is Refusal.LOST_ENTRIES
 
 
+@pytest.mark.parametrize("lost", [0, 1])
+def test_a_snapshot_hides_no_loss_and_blames_no_follower_that_only_lags(lost):
+    servers = Servers("abc", replace(Config.service(), retained_entries=0))
+    servers.give("a", Proposal(b"x"))
+    leader = servers.cores["a"]
+    request, _ = leader.propose(b"y").early
+    leader.handle(map(Receipt, servers.cores["b"].step(request).send))
+    leader.compact(leader.last_applied, b"xy")
+    servers.start("c", entries=servers.disks["c"].entries[: 2 - lost])
+    follower = servers.cores["c"]
+    for _ in range(10):
+        for request in leader.tick().send:
+            if request.dest == "c":
+                answers = follower.step(CODEC.decode_message(CODEC.encode_message(request))).send
+                for again in leader.handle(map(Receipt, answers)).send:
+                    follower.step(again)
+    assert follower.has_lost_entries == bool(lost)
+    assert follower.log.snapshot_index == (0 if lost else 3)
+
+
 def test_joining_again_cures_the_loss_and_a_late_request_does_not_blame_the_new_server():
     servers = with_short_follower(Config.service())
     late = [message for message in servers.delivered if getattr(message, "was_acknowledged", False)][-1]
