@@ -374,7 +374,7 @@ class Hosts:
         for mistake in sorted(set.intersection(*(run.record.unnoticed for run in runs))):
             yield f"  {mistake}"
         if POWER_LOSS in self.faults and self.model:
-            yield "  a missing sync of a memory map, or in native code other than SQLite"
+            yield "  damage to synced data, or a crash inside a commit of SQLite"
         elif POWER_LOSS in self.faults:
             yield "  a torn write, or a missing sync of a folder, of a memory map, or in SQLite or other native code"
         else:

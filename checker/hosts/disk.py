@@ -21,7 +21,12 @@ from pathlib import Path
 
 SQLITE_HEADER = b"SQLite format 3\0"
 SQLITE_SUFFIX = re.compile(r"-(wal|shm|journal)$")
+SQLITE_SCHEMA_COOKIE = slice(40, 44)
 SYNCHRONOUS_NORMAL = 1
+UNSEEN_WRITE = (
+    "changes {files} through native code, a memory map or another process, "
+    "or through `sqlite3` without a journal or with a trace callback"
+)
 ROOT = Path()
 Contents = dict[Path, bytes | Path | None]
 """All below a folder, by relative paths: the data of a file, the target of a symbolic link, or None for a folder."""
@@ -230,7 +235,17 @@ class StrictDisk(Disk):
         self.on_failure: Callable[[], None] | None = None
         """If set, the next sync or commit fails, after calling this."""
         self._committed: set[Path] = set()
-        """The databases that have had a commit since `unobserved` was called."""
+        """The databases that have had a commit since `mark` was called."""
+        self._marked: Contents = {}
+
+    def mark(self) -> None:
+        """Let `unobserved` ignore all that has happened so far."""
+        self._committed.clear()
+        self._marked = self.contents()
+
+    def resume(self, folder: Path, image: Image) -> None:
+        super().resume(folder, image)
+        self._marked = image.contents
 
     def sync(self, descriptor: int) -> None:
         self._fail_if_asked()
@@ -251,13 +266,13 @@ class StrictDisk(Disk):
             files: Contents = {one: (self.folder / one).read_bytes() for one in names if (self.folder / one).is_file()}
             self._databases[name] = _Unsynced(files, syncs_checkpoints)
 
-    def unobserved(self, before: Contents) -> list[str]:
-        """Name the files that have changed since `before`, by means whose syncs are not seen."""
+    def unobserved(self) -> list[str]:
+        """Name the files that have changed since the start or `mark`, by means whose syncs are not seen."""
         self._find_created()
-        committed, self._committed = self._committed, set()
         names = []
         for name, data in self.contents().items():
-            if isinstance(data, bytes) and data != before.get(name, b"") and _database_of(name) not in committed:
+            is_new = isinstance(data, bytes) and _has_data(name, data) and data not in self._marked.values()
+            if is_new and _database_of(name) not in self._committed:
                 file = self._track(self.folder / name)
                 if not file.is_opened or file.is_mapped or _belongs_to_sqlite(self.folder / name):
                     names.append(str(name))
@@ -321,6 +336,12 @@ def write_contents(folder: Path, contents: Contents) -> None:
             (folder / name).symlink_to(entry)
         else:
             (folder / name).write_bytes(entry)
+
+
+def _has_data(name: Path, data: bytes) -> bool:
+    """Return False for an empty file, and for those that SQLite writes when it merely opens a database."""
+    has_no_schema = data.startswith(SQLITE_HEADER) and not any(data[SQLITE_SCHEMA_COOKIE])
+    return bool(data) and not has_no_schema and not name.name.endswith("-shm")
 
 
 def _has_inode(path: Path) -> bool:

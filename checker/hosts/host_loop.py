@@ -30,7 +30,7 @@ from typing import Any, NoReturn
 from greenlet import getcurrent, greenlet
 
 from ..fault_tests.outages import ASSERTION_FAILED, Refused, call_failure, is_outage
-from .disk import Disk, StrictDisk
+from .disk import UNSEEN_WRITE, Disk, StrictDisk
 from .plan import Command, Plan, Record, identity
 from .virtual.loop import CURRENT, Killed, Process, VirtualLoop
 
@@ -290,6 +290,10 @@ class HostLoop(VirtualLoop):
         copy = self._folder / "crashed" / process.host
         shutil.copytree(process.folder, copy, symlinks=True)
         disk = self.disks.get(process.host)
+        if isinstance(disk, StrictDisk) and (files := disk.unobserved()):
+            self.switch(process)
+            hint = 'Comitia cannot see whether such a write is durable, so leave "power-loss" out of `faults`'
+            self.refuse(UNSEEN_WRITE.format(files=", ".join(files)), hint)
         damaged = [] if disk is None else disk.crash(copy, loses_power=loses_power)
         process.kill()
         self.switch(active)

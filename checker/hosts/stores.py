@@ -12,7 +12,7 @@ from typing import Any
 
 from ...model.diagnostics import require_posix
 from .crash_points import CrashPoints
-from .disk import Contents, Image, StrictDisk, write_contents
+from .disk import UNSEEN_WRITE, Contents, Image, StrictDisk, write_contents
 from .durable import difference, interrupted
 from .stories import STORIES
 from .syncs import DISK_LOCK
@@ -24,10 +24,6 @@ LOAD_HINT = "hint: before `load` returns, fsync the files that it has read, and 
 UNOBSERVED = (
     "inconclusive: the suite cannot see whether {write} is atomic and durable, since it {reason}\n"
     "hint: pass `crashes=False` to test only restarts"
-)
-UNSEEN_WRITE = (
-    "changes {files} through native code, a memory map or another process, "
-    "or through `sqlite3` without a journal or with a trace callback"
 )
 UNSEEN_SYNC = "calls an `fsync` that is no attribute of a module"
 
@@ -123,12 +119,11 @@ class _Suite:
         """Save, and return the faults that could have interrupted it. Raise if they are not all known."""
         __tracebackhide__ = True
         with DISK_LOCK:
-            before = disk.contents()
-            disk.unobserved(before)  # Only the commits of this write count.
+            disk.mark()
         with self.points.recording() as during:
             self._call(write, store.save, persist)
         with DISK_LOCK:
-            files = disk.unobserved(before)
+            files = disk.unobserved()
         if files or self.points.has_unseen_sync:
             reason = UNSEEN_WRITE.format(files=", ".join(files)) if files else UNSEEN_SYNC
             raise AssertionError(UNOBSERVED.format(write=write, reason=reason))

@@ -5,7 +5,11 @@ from pathlib import Path
 
 import comitia
 import pytest
-from comitia.checker.hosts.disk import Disk
+from comitia.checker.hosts.disk import Disk, StrictDisk
+from comitia.checker.hosts.syncs import track_syncs
+
+from .stores import append, sync_folder
+from .test_drivers import udp_hosts
 
 pytestmark = pytest.mark.slow
 
@@ -97,3 +101,47 @@ def test_a_file_that_native_code_writes_loses_only_what_python_adds(tmp_path):
     shutil.copytree(folder, copy)
     assert disk.crash(copy, loses_power=True) == ["mixed"]
     assert [path.read_text() for path in copy.iterdir()] == ["native"] * 2
+
+
+def sqlite_driver(*edit):
+    """Return hosts with a driver of `RaftCore`, whose SQLite store has one text replaced."""
+    hosts = udp_hosts("RaftRows")
+    source = Path("stores.py").read_text(encoding="utf-8")
+    assert source.count(edit[0]) == 1
+    Path("stores.py").write_text(source.replace(*edit), encoding="utf-8")
+    return hosts
+
+
+@pytest.mark.full
+def test_a_driver_that_hides_a_failed_commit_fails():
+    saves = 'self.database:\n            self.put("named", "term"'
+    with pytest.raises(comitia.RunFailed, match="fsync has failed"):
+        sqlite_driver(saves, f'__import__("contextlib").suppress(sqlite3.Error), {saves}').check(8)
+
+
+@pytest.mark.full
+def test_a_driver_whose_writes_are_not_observed_is_refused():
+    with pytest.raises(comitia.RunFailed, match=r"changes rows.db .* without a journal"):
+        sqlite_driver("= wal", "= off").check(2)
+
+
+def test_a_crash_leaves_the_names_of_a_strict_disk_unsynced(tmp_path):
+    folder, copy = tmp_path / "host", tmp_path / "copy"
+    folder.mkdir()
+    disk = StrictDisk(folder)
+    with track_syncs(lambda: disk):
+        append(folder / "log", b"old")
+        sync_folder(folder)
+        (folder / "log").rename(folder / "moved")
+        (folder / "data").mkdir()
+        append(folder / "data" / "log", b"new")
+        sync_folder(folder / "data")
+    for loses_power, names in (False, ["data", "moved"]), (True, ["log"]), (True, ["log"]):
+        assert disk.unobserved() == []
+        shutil.copytree(folder, copy)
+        disk.crash(copy, loses_power=loses_power)
+        shutil.rmtree(folder)
+        copy.rename(folder)
+        assert sorted(path.name for path in folder.iterdir()) == names
+    assert (folder / "log").read_bytes() == b"old"
+    disk.close()
