@@ -25,7 +25,8 @@ def runtime_key(compiler: Compiler, unit: Path) -> str:
 @cache
 def runtime_digest() -> str:
     """Return a hash of all source files of the runtime, and of the code that splits, compiles and links a program."""
-    paths = [os.path.join(folder, name) for folder, _, names in os.walk(RUNTIME) for name in names]
+    # A wheel lacks hidden files, such as the formatter's settings, and must have the keys of its sources.
+    paths = [os.path.join(folder, name) for folder, _, names in os.walk(RUNTIME) for name in names if name[0] != "."]
     paths += [entry.path for entry in os.scandir(Path(__file__).parent) if entry.name.endswith(".py")]
     digest = blake2b()
     for path in sorted(paths):

@@ -380,6 +380,9 @@ def test_an_installed_package_brings_its_runtime(compiler: compilers.Compiler, t
     subprocess.run(command, env={**os.environ, "PYTHONPATH": str(site), CACHE_VARIABLE: str(cache)}, check=True)
     assert list(cache.glob("*.check"))
     assert not list(cache.glob(f"*{shared_parts.RUNTIME_OBJECT}"))
+    script = f"from {cache_keys.__name__} import runtime_digest; print(runtime_digest())"
+    installed = subprocess.check_output([sys.executable, "-c", script], env={"PYTHONPATH": str(site)}, text=True)
+    assert installed.strip() == cache_keys.runtime_digest(), "the gate could not reuse the installation's runtime"
     assert not list(cache.glob("tables-*")) and not list(cache.glob(f"*{shared_parts.COMPILED_HEADER}"))
     assert len(list(site.rglob("*.tables"))) == len(list(site.rglob("*.lark")))
     if compiler.is_gnu:  # the header was precompiled in another folder, and must still hide the sources
