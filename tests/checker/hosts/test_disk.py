@@ -9,7 +9,7 @@ from comitia.checker.hosts.disk import Disk, StrictDisk
 from comitia.checker.hosts.syncs import track_syncs
 
 from .stores import append, sync_folder
-from .test_drivers import udp_hosts
+from .udp_hosts import udp_hosts
 
 pytestmark = pytest.mark.slow
 

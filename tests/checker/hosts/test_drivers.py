@@ -11,10 +11,10 @@ import pytest
 
 from ...imports import ROOT
 from .driver_mistakes import MISTAKES
+from .udp_hosts import udp_hosts
 
 pytestmark = pytest.mark.slow
 EXAMPLES = ROOT / "docs/examples"
-HERE = Path(__file__).parent
 OWN_MEMBERS = """replace(effects.persist, snapshot=replace(effects.restore, membership=old.membership))
     if effects.restore and (old := self.store.load().snapshot) and len(old.membership.members) == 3
     else effects.persist"""
@@ -37,16 +37,6 @@ def hosts_with(monkeypatch):
     yield make
     for name in ("raft_driver", "test_raft_driver"):
         sys.modules.pop(name, None)
-
-
-def udp_hosts(store="Journal", *edit, names="abcd", **fields):
-    shutil.copy(HERE / "stores.py", ".")
-    source = (HERE / "udp_driver.py").read_text(encoding="utf-8")
-    assert not edit or source.count(edit[0]) == 1
-    Path("udp_driver.py").write_text(source.replace(*edit) if edit else source, encoding="utf-8")
-    defaults = {"state": lambda server: server.words, "model": list, "propose": lambda server, text: server.ask(text)}
-    programs = dict.fromkeys(names, f"STORE={store} python udp_driver.py")
-    return comitia.Hosts(programs, node="Server", succeeded=bool, read=lambda server: server.ask(), **defaults | fields)
 
 
 @pytest.mark.full(after=1)
