@@ -17,7 +17,7 @@ from comitia.model.caching import CACHE_VARIABLE
 DEFAULT_STORE = "build/compiled"
 SHARED_PARTS = (RUNTIME_OBJECT, COMPILED_HEADER)
 WHEEL_PARTS = (*SHARED_PARTS, "tables-tla")
-"""What a wheel brings, and an editable installation would build again for each empty cache."""
+"""The files that come with a wheel. An editable installation would build them again for each empty cache."""
 OUTPUTS = (PROGRAM, *SHARED_PARTS)
 RUN_FOLDER = pytest.StashKey[Path]()
 

@@ -126,7 +126,7 @@ def short_story(monkeypatch):
 
 
 def one_row(connect, *statements):
-    """Return a store that keeps its state in a row, and connects anew for each call."""
+    """Return a store that keeps its state in a row, and opens a new connection for each call."""
 
     class OneRow:
         def __init__(self, folder):

@@ -225,8 +225,7 @@ INVALID = [
 
 @pytest.mark.parametrize("claim", VALID + INVALID)
 @pytest.mark.usefixtures("without_cross_check")
-def test_only_what_is_defined_and_true_for_all_sizes_is_proved(election, claim, monkeypatch):
-    monkeypatch.setattr(schedule, "ROUNDS", schedule.ROUNDS[:2])  # A false claim may use up every round.
+def test_only_what_is_defined_and_true_for_all_sizes_is_proved(election, claim):
     result = comitia.prove_inductive(election(), "TypeOK", implies=[claim], any_size=True)
     assert (result.verdict == "proved") == (claim in VALID), result.report
 
