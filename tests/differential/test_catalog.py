@@ -19,7 +19,6 @@ from comitia.checker.common.targets.catalog import catalog
 from comitia.checker.common.targets.entries import CatalogModel
 from comitia.checker.common.targets.expected_warnings import count_topics
 from comitia.checker.common.targets.lookup import find_target
-from comitia.checker.design.search import reductions
 from comitia.checker.engine.compiled.toolchain.compilers import FLAGS_VARIABLE
 
 from ..conftest import JAVA_OPTIONS
@@ -55,9 +54,6 @@ def test_a_model_matches_tlc(
         monkeypatch.delenv(JAVA_OPTIONS, raising=False)
     if (model.generated or 0) > OPTIMISED_STATES:
         monkeypatch.delenv(FLAGS_VARIABLE)
-    if not any(label.startswith("reduction") for label in model.accept):
-        # Otherwise the result would depend on the load, and on this test's slower engine and compiler flags.
-        monkeypatch.setattr(reductions, "MOST_SECONDS", None)
     engine = "interpreted" if (model.generated or 0) < INTERPRETED_STATES else "compiled"
     ours = run_check(find_target(model.name), Request(engine, hunts=False))
     assert verdict_and_counts(ours)[2:] == (model.generated, model.distinct, model.depth), "the catalog is out of date"

@@ -44,8 +44,9 @@ if TYPE_CHECKING:
 
 MOST_STATES = 100_000
 """The distinct states after which the second search gives up. Compiled code takes about a second for them."""
-MOST_SECONDS = 5.0
-"""The time after which it gives up in a model whose steps are slow, or without a compiler."""
+MOST_SECONDS = 60.0
+"""The time after which it gives up in a model whose steps are very slow. An ordinary model must reach the limit on
+states long before, even on a busy machine, or its verdict would depend on the load."""
 DEPTH_FACTOR = 2
 EXTRA_DEPTH = 100
 """The second search also gives up beyond this multiple of the first one's depth, plus these levels. A VIEW often omits

@@ -1,11 +1,14 @@
 """Which VIEWs need a second search, and that nothing but its limits ends one."""
 
 from contextlib import nullcontext
+from itertools import count
 from pathlib import Path
+from types import SimpleNamespace
 
 import comitia
 import pytest
 from comitia.checker.design.search import reductions
+from comitia.checker.engine.interpreted import unreduced
 
 from ....campaigns.disk_search import on_disk
 
@@ -174,6 +177,14 @@ def test_the_second_search_ends_at_its_time_limit(check, monkeypatch, engine, is
     monkeypatch.setattr(reductions, "MOST_SECONDS", 0.01)
     with on_disk(40) if is_on_disk else nullcontext():
         assert check(f"Len(log) < 99 /\\ {APPEND}", engine=engine).doubts == ("reduction View",)
+
+
+def test_a_slow_machine_confirms_what_a_fast_one_does(check, monkeypatch):
+    clock = count()
+    monkeypatch.setattr(unreduced, "time", SimpleNamespace(thread_time=lambda: next(clock)))
+    result = check(f"Len(log) < 3 /\\ {APPEND}", "INVARIANT Alone CHECK_DEADLOCK FALSE")
+    assert (result.verdict, result.doubts) == ("pass", ())
+    assert next(clock) > 15, "each state takes a second"
 
 
 FOLLOW = r"""---- MODULE M ----
