@@ -17,6 +17,8 @@ TESTDATA = Path(__file__).parent.parent / "testdata"
 SPECS = sorted(path for path in (TESTDATA / "specs").glob("*.tla") if path.with_suffix(".cfg").exists())
 CASES = sorted((TESTDATA / "export").glob("*.txt"))
 TLC_SECONDS = 120
+REPEATED_STATES = {"RecursiveFunctionInAction": 136}
+"""How many more states TLC 2.15 generates than a current TLC, as it branches on a function's body without primes."""
 
 pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("tlc_installed")]
 
@@ -33,7 +35,9 @@ def compare(target: Target, folder: Path) -> None:
     ours, theirs = run_check(target, Request("interpreted")), run_exported(target, folder)
     assert ours.verdict == theirs.verdict, theirs.message
     stats = ours.stats
-    figures = [("generated", theirs.generated), ("distinct", theirs.distinct), ("depth", theirs.depth)]
+    repeated = REPEATED_STATES.get(target.name, 0) if tlc.installation().is_old else 0
+    generated = theirs.generated and theirs.generated - repeated
+    figures = [("generated", generated), ("distinct", theirs.distinct), ("depth", theirs.depth)]
     known = {name: figure for name, figure in figures if figure is not None}
     assert {name: getattr(stats, name) for name in known} == known
 

@@ -33,6 +33,9 @@ DIFFERENT_ON_PURPOSE = {
     r'''{x277 \in ({} \cap {}) : (Head(<<(2 :> FALSE), (2 :> FALSE), (1 :> TRUE)>>) = [(5 :> TRUE) '''
     r'''EXCEPT ![1] = FALSE])}, {(IF (2 < 2) THEN [a |-> "x y", b |-> 5].a ELSE (5 :> <<3>>)[5])}}''':
     "TLC 2.15 compares a tuple with the characters of a string, where it comes by the tuple first; newer ones do not",
+    r'''BagIn("x y", ([[("x y" :> (-1)) EXCEPT ![""] = 5] EXCEPT !["c"] = Len(<<>>)] @@ '''
+    r'''[[a |-> ("b" :> (-3)), b |-> 2] EXCEPT !.a = ("b" :> 5)].a))''':
+    "TLC 2.15 demands a positive count; newer ones test the domain, as the definition does",
 }  # fmt: skip
 """The expressions on which Comitia deliberately differs from TLC, each with the reason for the difference."""
 
