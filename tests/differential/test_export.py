@@ -17,8 +17,6 @@ TESTDATA = Path(__file__).parent.parent / "testdata"
 SPECS = sorted(path for path in (TESTDATA / "specs").glob("*.tla") if path.with_suffix(".cfg").exists())
 CASES = sorted((TESTDATA / "export").glob("*.txt"))
 TLC_SECONDS = 120
-REPEATED_STATES = {"RecursiveFunctionInAction": 136}
-"""How many more states TLC 2.15 generates than a current TLC, as it branches on a function's body without primes."""
 
 pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("tlc_installed")]
 
@@ -35,9 +33,7 @@ def compare(target: Target, folder: Path) -> None:
     ours, theirs = run_check(target, Request("interpreted")), run_exported(target, folder)
     assert ours.verdict == theirs.verdict, theirs.message
     stats = ours.stats
-    repeated = REPEATED_STATES.get(target.name, 0) if tlc.installation().is_old else 0
-    generated = theirs.generated and theirs.generated - repeated
-    figures = [("generated", generated), ("distinct", theirs.distinct), ("depth", theirs.depth)]
+    figures = [("generated", theirs.generated), ("distinct", theirs.distinct), ("depth", theirs.depth)]
     known = {name: figure for name, figure in figures if figure is not None}
     assert {name: getattr(stats, name) for name in known} == known
 
@@ -56,6 +52,8 @@ def test_models_that_tlc_can_read_only_after_export(path: Path, tmp_path: Path) 
 @pytest.mark.full(but=["FalseAssumption"])
 @pytest.mark.parametrize("module", SPECS, ids=lambda path: path.stem)
 def test_a_spec_exported(module: Path, tmp_path: Path) -> None:
+    if module.stem == "RecursiveFunctionInAction" and tlc.installation().is_old:
+        pytest.skip("needs a current TLC: 2.15 branches on a function's body without primes")
     compare(find_target(str(module)), tmp_path)
 
 

@@ -64,6 +64,8 @@ def models() -> list[Path]:
 @pytest.mark.full(but=["ChooseOrder"])
 @pytest.mark.parametrize("module", models(), ids=lambda path: path.stem)
 def test_action_counts_match_tlc(tmp_path: Path, module: Path) -> None:
+    if module.stem == "RecursiveFunctionInAction" and tlc.installation().is_old:
+        pytest.skip("needs a current TLC: 2.15 branches on a function's body without primes")
     found = ours(module, Options(coverage=True))
     if found.verdict is not Verdict.PASS:
         pytest.skip("TLC's figures are those of a complete search")

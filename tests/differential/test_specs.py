@@ -22,6 +22,8 @@ pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("tlc_installed")]
 def test_a_spec_matches_tlc(module: Path) -> None:
     if not module.with_suffix(".cfg").exists():
         pytest.skip("a module that others use")
+    if module.stem == "RecursiveFunctionInAction" and tlc.installation().is_old:
+        pytest.skip("needs a current TLC: 2.15 branches on a function's body without primes")
     target = find_target(str(module))
     ours = run_check(target, Request("interpreted", trusts_reduction=True))
     theirs = tlc.run_tlc(target.module, target.config, timeout_seconds=TLC_SECONDS)
