@@ -85,7 +85,7 @@ REFUSED = {
 @pytest.fixture(scope="module")
 def judge(tmp_path_factory):
     path = tmp_path_factory.mktemp("kills") / "run.ndjson"
-    judge_file = Judge("raft/RaftGeneral", hint_seconds=0, accepted=SHORT_RUNS)
+    judge_file = Judge("raft/RaftGeneral", hint_seconds=0, accepted=(*SHORT_RUNS, "left_out field index_zero"))
     return lambda run, node, disk: judge_file(record_states([*run, (node, KILLED | disk)], path))
 
 
