@@ -49,8 +49,9 @@ def test_the_trace_of_etcd(request: pytest.FixtureRequest, tmp_path: Path) -> No
 def test_the_log_of_ewd998(request: pytest.FixtureRequest, tmp_path: Path) -> None:
     log = project(request, "--examples") / "specifications" / "ewd998" / "EWD998ChanTrace.ndjson"
     options = ("--spec", log.with_name("EWD998Chan.tla"), "--mapping", MAPPINGS / "EWD998Chan.trace.toml")
+    options += ("--accept", "left_out other lines")  # the first line gives the number of nodes
     result = validate(log, *options)
-    assert (result["verdict"], result["ignored"]) == ("conforms", 1)  # the first line gives the number of nodes
+    assert (result["verdict"], result["ignored"]) == ("conforms", 1)
     assert validate(changed(log, tmp_path, '"q":0', '"q":1'), *options)["exit_code"] == 1
 
 
