@@ -253,16 +253,16 @@ def test_a_tendermint_lock_that_keeps_its_round_is_shown_with_its_harm_after_its
 
 @pytest.mark.full
 @pytest.mark.parametrize(
-    ("old", "new", "size"),
+    ("old", "new"),
     [
-        ("/\\ c.agreeing = Cardinality(c.quorum) - E\n     /\\ \\E x", "/\\ \\E x", 5),
-        ("N - E\n      /\\ fast'", "N - F\n      /\\ fast'", 7),
+        ("/\\ c.agreeing = Cardinality(c.quorum) - E\n     /\\ \\E x", "/\\ \\E x"),
+        ("N - E\n      /\\ fast'", "N - F\n      /\\ fast'"),
     ],
-    ids=["after-a-failed-step", "with-more-replicas"],
+    ids=["a refutation without a count", "a smaller fast quorum"],
 )
-def test_a_further_hunt_finds_harm_in_epaxos(old, new, size, tmp_path):
+def test_a_hunt_with_more_replicas_finds_harm_in_epaxos(old, new, tmp_path):
     module = shutil.copytree(specs_folder() / "epaxos", tmp_path / "mine", copy_function=shutil.copyfile) / "EPaxos.tla"
     module.write_text(module.read_text().replace(old, new))
     result = comitia.check(module.parent)
     assert result.violated == "Agreement"
-    assert result.hunted_in.startswith(f"{size} replicas")
+    assert result.hunted_in.startswith("7 replicas")
