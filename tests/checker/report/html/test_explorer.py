@@ -48,6 +48,7 @@ class Explorer:
             self.expect(self.choice(action)).to_be_enabled()
             self.choice(action).press("Enter")
             self.expect_length(length + 1)
+        self.expect_choices()
 
     def find(self, text):
         self.page.locator("#find").fill(text)
@@ -65,6 +66,11 @@ class Explorer:
 
     def expect_length(self, length):
         self.expect(self.page.locator(".row")).to_have_count(length)
+
+    def expect_choices(self):
+        """Wait for the list of steps, which arrives after its state. An edit in between would hold it up."""
+        self.expect(self.page.locator("#choices h3").first).to_be_visible()
+        self.expect(self.page.locator('#choices [aria-disabled="true"]')).to_have_count(0)
 
     def expect_flags(self, *numbers):
         self.expect(self.page.locator(".row.violating .number")).to_have_text(list(map(str, numbers)))
@@ -93,6 +99,7 @@ def explore(page, expect, tmp_path, monkeypatch):
             stack.callback(page.goto, "about:blank")
             explorer = Explorer(page, expect)
             explorer.expect_length(1)
+            explorer.expect_choices()
             return explorer
 
         yield open_page
