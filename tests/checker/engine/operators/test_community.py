@@ -27,8 +27,18 @@ LEFT_OUT = {
     "DotDiGraph": "compares fingerprints of values, by the polynomial that TLC happens to use",
     'ToJsonObject("a" :> 1 @@ "b"': "fields of a function come in the order in which @@ puts them together",
     "tla2tools.jar": "looks for TLC in the working directory, or runs it",
+    'Golden("string"': "counts the UTF-16 units of a string, where Comitia counts code points",
+    "unpaired UTF-16 surrogate": "cuts a code point in half",
+    "tag 2 has no": "expects the refusal of a large integer",
+    "outside TLC's range": "expects the refusal of an integer beyond 32 bits",
+    "cannot compare the elements": "expects the refusal of a set of an integer and a string",
+    "the model value p99": "expects the refusal of a new model value",
+    "CBORNested(": "nests more than the 400 levels that cbor2 decodes",
+    "OverflowArg(0)": "expects a result that names Java's StackOverflowError, where Comitia reports the recursion",
 }
 """Maps a fragment of an assumption to the reason why that assumption does not hold in Comitia."""
+WHOLE_ENVIRONMENT = ("DOMAIN IOEnv", "IOEnvExec(IOEnv")
+"""The compiled engine refuses a formula with such a fragment, since its cached executable would hold secrets."""
 VARIABLES = {
     "SOME_TEST_ENV_VAR": "TLCFTW",
     "SOME-TEST-ENV-VAR": "TLCFTW",
@@ -85,8 +95,10 @@ def test_assumptions(corpus: list[Path], tmp_path: Path, monkeypatch, engine, ar
     problem = build_problem(load_module(tmp_path / "Root.tla", [copy]), read_config(Source("cfg", CONFIG)))
     assumptions = problem.module.assumptions
     kept = [one for one in assumptions if not any(part in one.span.text for part in LEFT_OUT)]
+    if engine is CompiledEngine:
+        kept = [one for one in kept if not any(part in one.span.text for part in WHOLE_ENVIRONMENT)]
     print(f"{len(kept)} of {len(assumptions)} assumptions")
-    assert len(kept) > max(700, len(assumptions) - 10)
+    assert len(kept) > max(700, len(assumptions) - 25)
     object.__setattr__(problem.module, "assumptions", kept if arguments == "constant" else [])
     if arguments == "variable":
         problem.invariants += [NamedExpr(one.span.place, one.expr) for one in kept]
